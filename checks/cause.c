@@ -79,25 +79,13 @@ static Ephor__Cause cause_of_line(const char *line)
     return EPHOR__CAUSE__CAUSE_NONE;
 }
 
-/* Why a check could not run over SSH matters only if the node did not answer at all. */
-static Ephor__Cause cause_of_session(const char *text)
-{
-    if (strcasestr(text, "no route to host") != NULL || strstr(text, "is unreachable") != NULL)
-        return EPHOR__CAUSE__CAUSE_UNREACHABLE;
-    return strstr(text, "no connection in time") != NULL ||
-                   strstr(text, "no longer answers") != NULL ||
-                   strstr(text, "Connection timed out") != NULL
-               ? EPHOR__CAUSE__CAUSE_SILENT
-               : EPHOR__CAUSE__CAUSE_NONE;
-}
-
 Ephor__Cause cause_of(const struct observation *o)
 {
     char line[RESULTS_OUTPUT_SIZE];
     if (o->state == EPHOR__STATE__STATE_OK || strcmp(o->reason, "elsewhere") == 0)
         return EPHOR__CAUSE__CAUSE_NONE;
     if (strcmp(o->reason, "unasked") == 0)
-        return cause_of_session(o->output);
+        return (Ephor__Cause)o->session_cause;
     Ephor__Cause cause = cause_of_reason(o->reason);
     if (cause != EPHOR__CAUSE__CAUSE_NONE)
         return cause;
@@ -110,4 +98,29 @@ Ephor__Cause cause_of(const struct observation *o)
     if (o->reason[0] == '\0' || strcmp(o->reason, "pipe-held") == 0)
         cause = cause_of_line(line);
     return cause == EPHOR__CAUSE__CAUSE_NONE ? EPHOR__CAUSE__CAUSE_WRONG : cause;
+}
+
+static enum resource resource_of_figure(const Ephor__Check *check)
+{
+    static const char *const types[RESOURCE_COUNT] = {
+        [RESOURCE_DISK] = "disk", [RESOURCE_MEMORY] = "memory", [RESOURCE_LOAD] = "load",
+        [RESOURCE_PROCESSES] = "process", [RESOURCE_FILE] = "file"};
+    for (enum resource resource = 0; resource < RESOURCE_COUNT && check->n_argv > 0; resource++)
+        if (types[resource] != NULL && strcmp(check->argv[0], types[resource]) == 0)
+            return resource;
+    return RESOURCE_NONE;
+}
+
+enum resource cause_find_resource(const Ephor__Check *check, const struct observation *o)
+{
+    bool is_foreign = check->kind == EPHOR__CHECK_KIND__PLUGIN ||
+                      check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN ||
+                      check->kind == EPHOR__CHECK_KIND__PASSIVE;
+    if (o->state == EPHOR__STATE__STATE_OK)
+        return RESOURCE_UNSTATED;
+    if (check->kind == EPHOR__CHECK_KIND__NODE_FIGURE) /* Without figures, nothing was measured. */
+        return o->perfdata[0] == '\0' ? RESOURCE_NONE : resource_of_figure(check);
+    if (strcmp(o->reason, "trend") == 0)
+        return RESOURCE_TREND;
+    return is_foreign ? RESOURCE_UNSTATED : RESOURCE_NONE;
 }

@@ -66,12 +66,15 @@ static bool take_figure(const char *perfdata, const char *label, struct answer *
     return false;
 }
 
-/* What a failed check says is no answer of its target. */
+/* What a failed check says is no answer of its target. Neither is the line about a certificate that
+ * expires soon, which precedes the answer. */
 static bool take_output(const struct result *result, struct answer *answer)
 {
-    if (result->state != EPHOR__STATE__STATE_OK && result->state != EPHOR__STATE__STATE_WARNING)
+    const char *second = strchr(result->output, '\n');
+    bool is_preceded = second != NULL && strcmp(result->reason, "certificate") == 0;
+    if (result->state > EPHOR__STATE__STATE_WARNING && !result->serves)
         return false;
-    text_copy(answer->text, sizeof(answer->text), result->output);
+    text_copy(answer->text, sizeof(answer->text), is_preceded ? second + 1 : result->output);
     answer->text[strcspn(answer->text, "\n")] = '\0';
     answer->number = number_in(answer->text);
     return true;

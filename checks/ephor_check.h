@@ -21,7 +21,7 @@
 #include <stdio.h>
 
 /* Grows when something is added at an end; a kind made for a lower number goes on working. */
-#define EPHOR_CHECK_API 3
+#define EPHOR_CHECK_API 4
 
 enum { EPHOR_TEXT_SIZE = 1024 };
 
@@ -105,6 +105,9 @@ struct ephor_talk_ops { /* use the functions below */
     uint64_t (*random)(struct ephor_talk *talk);
     void *(*keep)(struct ephor_talk *talk, const char *name, size_t size);
     void (*certificate)(struct ephor_talk *talk, const void *ssl);
+    void (*item)(struct ephor_talk *talk, const char *name, enum ephor_state state);
+    void (*serves)(struct ephor_talk *talk);
+    void (*abstain)(struct ephor_talk *talk);
 };
 
 /* A setting of the check as text, numbers and "true" included; durations are in ms. "" if it has
@@ -179,6 +182,27 @@ static inline uint64_t ephor_random(struct ephor_talk *talk)
 static inline void *ephor_keep(struct ephor_talk *talk, const char *name, size_t size)
 {
     return talk->ops->keep(talk, name, size);
+}
+
+/* Since 4. Names a part of the target that needs attention, such as a port. A further failing item
+ * is notified even if the check has failed before. ephor_measure adds its label by itself. */
+static inline void ephor_item(struct ephor_talk *talk, const char *name, enum ephor_state state)
+{
+    talk->ops->item(talk, name, state);
+}
+
+/* Since 4. The target serves its clients: if the kind ends with CRITICAL, or a figure breaks its
+ * critical range, that is notified but causes no restart or failover. */
+static inline void ephor_serves(struct ephor_talk *talk)
+{
+    talk->ops->serves(talk);
+}
+
+/* Since 4. The measurement needs further runs: if the kind ends with UNKNOWN, the check keeps its
+ * state. The kind must stop abstaining when that has lasted too long. */
+static inline void ephor_abstain(struct ephor_talk *talk)
+{
+    talk->ops->abstain(talk);
 }
 
 /* The answer. Once, as the last thing; what comes after it does nothing. reason: "" or one stable

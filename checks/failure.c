@@ -113,8 +113,8 @@ static const char *describe_expiry(char *text, size_t size, int64_t left_ms)
     return text;
 }
 
-/* Problems show only the first line. Its time, to the second, identifies the certificate among the
- * outputs of several checks. */
+/* Problems show only the first line; the second one is the server's answer. The end, to the second,
+ * identifies the certificate among the items of several checks. */
 void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
                                int64_t warning_days, int64_t critical_days)
 {
@@ -126,19 +126,23 @@ void failure_judge_certificate(struct check_run *run, const struct server_certif
     else if (left_ms >= warning_days * DAY_MS)
         return;
     bool is_worse = o->state == EPHOR__STATE__STATE_OK ||
-                    (o->state == EPHOR__STATE__STATE_WARNING && state != o->state);
+                    (o->state == EPHOR__STATE__STATE_WARNING && state != o->state) ||
+                    (o->serves && left_ms <= 0);
     bool is_cause = left_ms <= 0 && strcmp(o->reason, "certificate") == 0;
     if (certificate->end_ms == 0 || (!is_worse && !is_cause))
         return;
     const char *of = certificate->is_ca ? " " : " of ";
-    char answer[RESULTS_OUTPUT_SIZE], expiry[48], end[40];
+    char answer[RESULTS_OUTPUT_SIZE], expiry[48], end[40], item[OBSERVATION_ITEM_SIZE];
     text_copy(answer, sizeof(answer), o->output);
     answer[strcspn(answer, "\n")] = '\0';
     check_set_result(
         run, state, "certificate",
-        "the %scertificate%s%s %s, on %.19sZ\n%s; warning below %lld days, critical below %lld",
+        "the %scertificate%s%s %s, on %.19sZ\n%s\nwarning below %lld days, critical below %lld",
         certificate->is_ca ? "CA " : "", certificate->subject[0] == '\0' ? "" : of,
         certificate->subject, describe_expiry(expiry, sizeof(expiry), left_ms),
         text_from_wall(end, sizeof(end), certificate->end_ms), answer, (long long)warning_days,
         (long long)critical_days);
+    o->serves = state == EPHOR__STATE__STATE_CRITICAL && left_ms > 0;
+    text_format(item, sizeof(item), "certificate until %.19sZ", end);
+    observation_add_item(o, item, state);
 }

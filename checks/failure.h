@@ -20,7 +20,7 @@ void failure_add_said(struct check_run *run, const char *bytes, size_t size, con
 
 /* Turns a better result into WARNING or CRITICAL if the certificate expires in fewer days than the
  * threshold. A threshold of 0 is not used. If the handshake has failed because the certificate has
- * expired, the result names it. */
+ * expired, the result names it. The server serves until the certificate has expired. */
 void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
                                int64_t warning_days, int64_t critical_days);
 

@@ -20,6 +20,9 @@ struct figures { /* while one answer is judged */
     const char *rest; /* of the answer */
     struct observation *o;
     bool has_dropped; /* Some figures did not fit into the performance data. */
+    Ephor__State state; /* of the item at hand */
+    char text[RESULTS_OUTPUT_SIZE];
+    char texts[EPHOR__STATE__STATE_UNKNOWN + 1][RESULTS_OUTPUT_SIZE]; /* of the others, by state */
 };
 
 /* ---------------------------------------------------------------- what came */
@@ -63,19 +66,46 @@ static void add_text(struct figures *f, const char *fmt, ...) __attribute__((for
 /* Behind what was said before. */
 static void add_text(struct figures *f, const char *fmt, ...)
 {
-    size_t used = strlen(f->o->output);
+    size_t used = strlen(f->text);
     char text[RESULTS_OUTPUT_SIZE];
     va_list ap;
     va_start(ap, fmt);
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    text_sanitize(f->o->output + used, sizeof(f->o->output) - used, text, strlen(text));
+    text_sanitize(f->text + used, sizeof(f->text) - used, text, strlen(text));
 }
 
 static void worsen(struct figures *f, Ephor__State state)
 {
-    if (state > f->o->state)
-        f->o->state = state;
+    if (state > f->state)
+        f->state = state;
+}
+
+static void add_clause(char list[RESULTS_OUTPUT_SIZE], const char *text)
+{
+    size_t used = strlen(list);
+    if (text[0] != '\0')
+        text_format(list + used, RESULTS_OUTPUT_SIZE - used, "%s%s", used == 0 ? "" : "; ", text);
+}
+
+/* The name is NULL if the check has only this item. */
+static void end_item(struct figures *f, const char *name)
+{
+    if (name != NULL)
+        observation_add_item(f->o, name, f->state);
+    if (f->state > f->o->state)
+        f->o->state = f->state;
+    add_clause(f->texts[f->state], f->text);
+    f->state = EPHOR__STATE__STATE_OK;
+    f->text[0] = '\0';
+}
+
+/* The worst items come first, because subjects of messages are cut. */
+static void write_output(struct figures *f)
+{
+    end_item(f, NULL);
+    for (int state = EPHOR__STATE__STATE_UNKNOWN; state >= EPHOR__STATE__STATE_OK; state--)
+        add_clause(f->o->output, f->texts[state]);
 }
 
 static const char *param_of(const struct figures *f, const char *prefix, const char *name)
@@ -182,9 +212,11 @@ static bool judge_memory(struct figures *f)
     double swapped = percent(swap - swap_free, swap);
     add_text(f, "%.0f%% of memory in use, %s available", used, format_kib(free_text, available));
     measure(f, "memory", used, "%", "");
+    end_item(f, "memory");
     if (swap > 0)
-        add_text(f, "; %.0f%% of swap in use", swapped);
+        add_text(f, "%.0f%% of swap in use", swapped);
     measure(f, "swap", swapped, "%", "swap_");
+    end_item(f, "swap");
     return true;
 }
 
@@ -199,15 +231,16 @@ static bool judge_disk(struct figures *f, const char *path)
     f->rest += *f->rest == '\n';
     double full = percent(n[1] - n[2], n[1] - n[2] + n[3]);
     double inodes = percent(n[4] - n[5], n[4]);
-    add_text(f, "%s%s is %.0f%% full, %s free", f->o->output[0] == '\0' ? "" : "; ", path, full,
+    add_text(f, "%s is %.0f%% full, %s free", path, full,
              format_kib(free_text, n[3] * n[0] / 1024));
     measure(f, path, full, "%", "");
     if (n[4] == 0) /* some file systems do not count them */
         return true;
-    if (inodes >= 50)
-        add_text(f, ", %.0f%% of its inodes in use", inodes);
+    Ephor__State of_space = f->state;
     text_format(label, sizeof(label), "%s inodes", path);
     measure(f, label, inodes, "%", "inodes_");
+    if (inodes >= 50 || f->state != of_space)
+        add_text(f, ", %.0f%% of its inodes in use", inodes);
     return true;
 }
 
@@ -215,19 +248,21 @@ static bool judge_disk(struct figures *f, const char *path)
 static bool judge_disks(struct figures *f, const struct exec_result *result)
 {
     char error[256];
-    for (size_t i = 1; i < f->check->n_argv; i++) {
-        const char *line = f->rest;
-        if (judge_disk(f, f->check->argv[i]))
-            continue;
-        if (result->code == 0)
-            return false;
-        f->rest = line;
-        worsen(f, EPHOR__STATE__STATE_CRITICAL);
-        add_text(f, "%s%s cannot be read", f->o->output[0] == '\0' ? "" : "; ", f->check->argv[i]);
-    }
     mask_sanitize(error, sizeof(error), result->err, result->err_size);
-    if (result->code != 0)
-        add_text(f, " (%s)", error);
+    for (size_t i = 1; i < f->check->n_argv; i++) {
+        const char *line = f->rest, *path = f->check->argv[i];
+        if (!judge_disk(f, path)) {
+            if (result->code == 0)
+                return false;
+            f->rest = line;
+            worsen(f, EPHOR__STATE__STATE_CRITICAL);
+            add_text(f, "%s cannot be read", path);
+            if (error[0] != '\0') /* Further lines would end the summary. */
+                add_text(f, " (%.*s)", (int)strcspn(error, "\n"), error);
+            error[0] = '\0';
+        }
+        end_item(f, path);
+    }
     return *f->rest == '\0';
 }
 
@@ -297,7 +332,9 @@ void figure_judge(const Ephor__Check *check, const struct exec_result *result,
     struct figures f = {.check = check, .rest = result->out, .o = observation};
     observation->state = EPHOR__STATE__STATE_OK;
     observation->reason[0] = observation->output[0] = observation->perfdata[0] = '\0';
+    observation->item_count = observation->omitted_items = 0;
     if (judge(&f, result)) {
+        write_output(&f);
         if (f.has_dropped)
             plugin_output_report_cut(observation->output, sizeof(observation->output),
                                      observation->perfdata);
@@ -307,6 +344,7 @@ void figure_judge(const Ephor__Check *check, const struct exec_result *result,
     }
     observation->state = EPHOR__STATE__STATE_UNKNOWN;
     observation->perfdata[0] = '\0';
+    observation->item_count = observation->omitted_items = 0;
     text_copy(observation->reason, sizeof(observation->reason), "bad-answer");
     mask_sanitize(said, sizeof(said), result->err_size > 0 ? result->err : result->out,
                   result->err_size > 0 ? result->err_size : result->out_size);

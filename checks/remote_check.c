@@ -141,6 +141,7 @@ void remote_checks_take(struct remote_checks *remote_checks, const Ephor__Remote
         !is_text(&done->err))
         return; /* canceled meanwhile */
     if (done->unasked[0] != '\0') {
+        remote_check->run->observation.session_cause = (uint8_t)done->unasked_cause;
         end_unasked(remote_check, done->unasked);
         return;
     }

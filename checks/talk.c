@@ -134,6 +134,36 @@ static void *on_keep(struct ephor_talk *talk, const char *name, size_t size)
 
 /* ---------------------------------------------------------------- figures */
 
+static void on_item(struct ephor_talk *talk, const char *name, enum ephor_state state)
+{
+    struct talk_run *t = talk_run_of(talk);
+    char masked[PERFDATA_ITEM_SIZE];
+    text_copy(masked, sizeof(masked), name);
+    mask_text_with(masked, talk_setting(talk, "password"));
+    if (!t->has_ended)
+        observation_add_item(&t->run->observation, masked, (Ephor__State)((unsigned)state % 4));
+}
+
+static void on_serves(struct ephor_talk *talk)
+{
+    talk_run_of(talk)->serves = true;
+}
+
+static void on_abstain(struct ephor_talk *talk)
+{
+    talk_run_of(talk)->abstains = true;
+}
+
+static void add_violation(struct violations *list, const char *text)
+{
+    size_t used = strlen(list->text);
+    list->count++;
+    if (text_format(list->text + used, sizeof(list->text) - used, "%s; ", text))
+        return;
+    list->text[used] = '\0';
+    list->omitted++;
+}
+
 static void on_measure(struct ephor_talk *talk, const char *label, double value, const char *unit,
                        const char *warning, const char *critical)
 {
@@ -147,13 +177,12 @@ static void on_measure(struct ephor_talk *talk, const char *label, double value,
         memcpy(t->figures + used, item, strlen(item) + 1);
     else
         t->run->has_dropped_figures = true;
-    if (!is_critical && (t->worst != EPHOR__STATE__STATE_OK || !range_breaks(warning, value)))
+    if (t->has_ended || (!is_critical && !range_breaks(warning, value)))
         return;
-    if (t->worst == EPHOR__STATE__STATE_CRITICAL)
-        return;
-    t->worst = is_critical ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_WARNING;
-    check_format_violation(t->broken, sizeof(t->broken), label, value, unit,
+    check_format_violation(item, sizeof(item), label, value, unit,
                            is_critical ? critical : warning);
+    add_violation(is_critical ? &t->critical : &t->warning, item);
+    on_item(talk, label, is_critical ? EPHOR_CRITICAL : EPHOR_WARNING);
 }
 
 /* ---------------------------------------------------------------- streams and datagrams */
@@ -384,7 +413,7 @@ static struct talk_run *talk_new(struct check_run *run, const Ephor__Check *chec
 {
     static const struct ephor_talk_ops ops = {talk_setting, on_send, on_secure,     on_measure,
                                               talk_end,     on_now,  on_reconnect,  on_watch,
-                                              on_random,    on_keep, on_certificate};
+                                              on_random,    on_keep, on_certificate, on_item, on_serves, on_abstain};
     struct talk_run *t = calloc(1, sizeof(*t) + kind->own_size + texts_size(check));
     if (t == NULL)
         return NULL;

@@ -110,6 +110,18 @@ void talk_finish(struct talk_run *t)
     check_finish(run);
 }
 
+/* The worst figure comes first, because subjects of messages are cut. */
+static void report_violations(struct talk_run *t, const char *text)
+{
+    char more[32] = "";
+    unsigned omitted = t->critical.omitted + t->warning.omitted;
+    if (omitted > 0)
+        text_format(more, sizeof(more), "and %u more; ", omitted);
+    check_set_result(t->run,
+                     t->critical.count > 0 ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_WARNING,
+                     "threshold", "%s%s%s%s", t->critical.text, t->warning.text, more, text);
+}
+
 void talk_end(struct ephor_talk *talk, enum ephor_state state, const char *reason, const char *text)
 {
     struct talk_run *t = talk_run_of(talk);
@@ -120,10 +132,15 @@ void talk_end(struct ephor_talk *talk, enum ephor_state state, const char *reaso
     if (own == EPHOR__STATE__STATE_CRITICAL && t->socket != NULL &&
         client_cert_is_refused(t->run, text)) /* in the words of its library */
         return;
-    if (own == EPHOR__STATE__STATE_OK && t->worst != EPHOR__STATE__STATE_OK)
-        check_set_result(t->run, t->worst, "threshold", "%s; %s", text, t->broken);
+    if (own == EPHOR__STATE__STATE_OK && t->critical.count + t->warning.count > 0)
+        report_violations(t, text);
     else
         check_set_result(t->run, own, reason, "%s", text);
+    struct observation *o = &t->run->observation;
+    o->serves = t->serves && o->state == EPHOR__STATE__STATE_CRITICAL;
+    o->abstains = t->abstains && o->state == EPHOR__STATE__STATE_UNKNOWN;
+    if (o->state == EPHOR__STATE__STATE_OK)
+        o->item_count = o->omitted_items = 0;
 }
 
 /* Who was to tell of the target could not be asked. */
@@ -143,6 +160,7 @@ void talk_fail(struct talk_run *t, int err, const char *text, enum client_phase 
     text_format(with_port, sizeof(with_port), "%s, port %s", text, t->port);
     bool is_about_port = err == ERR_REFUSED || err == ERR_UNREACHABLE;
     if (!t->has_ended) {
+        t->run->observation.item_count = t->run->observation.omitted_items = 0;
         failure_describe(t->run, err, is_about_port ? with_port : text, phase, t->timeout_ms);
         if (err == ERR_TIMEOUT || err == ERR_CLOSED)
             failure_add_said(t->run, said, size, talk_param(t, "expect"));

@@ -13,6 +13,11 @@ enum { IN_MAX = 1 << 20, PORT_SIZE = 8, PERFDATA_ITEM_SIZE = 160 };
 
 enum tls { TLS_NO, TLS_YES, TLS_START };
 
+struct violations { /* of the thresholds of one severity */
+    unsigned count, omitted;
+    char text[2 * PERFDATA_ITEM_SIZE]; /* Each one ends with "; ". */
+};
+
 struct talk_run {
     struct ephor_talk talk; /* first: the kind sees this */
     struct check_run *run;
@@ -41,8 +46,8 @@ struct talk_run {
     int64_t interval_ms;
     uint64_t id_hash;
     bool has_asked;                  /* a request of HTTP is under way */
-    Ephor__State worst;              /* of the figures */
-    char broken[PERFDATA_ITEM_SIZE]; /* the figure that says so */
+    bool serves, abstains;
+    struct violations critical, warning;
     struct stream_times times;
     struct server_certificate certificate;
     char port[PORT_SIZE];

@@ -32,6 +32,15 @@ bool patterns_select(struct patterns *patterns, const char *name)
     return (is_included || !has_including) && !is_excluded;
 }
 
+bool patterns_have_name(const struct patterns *patterns, const char *name)
+{
+    char line[PATTERN_SIZE];
+    for (const char *at = patterns->lines; take_line(&at, line);)
+        if (strcmp(line, name) == 0)
+            return true;
+    return false;
+}
+
 bool patterns_find_unmatched(const struct patterns *patterns, char pattern[PATTERN_SIZE])
 {
     const char *at = patterns->lines;

@@ -15,6 +15,9 @@ struct patterns {
 /* If no pattern includes names, all are selected that none excludes. */
 bool patterns_select(struct patterns *patterns, const char *name);
 
+/* Is one of the patterns exactly this name? */
+bool patterns_have_name(const struct patterns *patterns, const char *name);
+
 /* Finds the first including pattern that has matched no name so far. */
 bool patterns_find_unmatched(const struct patterns *patterns, char pattern[PATTERN_SIZE]);
 

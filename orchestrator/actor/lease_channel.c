@@ -152,6 +152,7 @@ void lease_channel_check(struct actor *actor)
         short_lease_check(node);
         promises_check_keeping(node);
         if (lease_sender_is_silent(node)) {
+            node->silence = EPHOR__CAUSE__CAUSE_SILENT;
             node_lost(node, "it no longer answers");
             if (node->slow < SLOW_MAX)
                 node->slow++;

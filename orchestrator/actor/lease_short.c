@@ -140,5 +140,6 @@ void short_lease_check(struct actor_node *node)
     leases->until_ms = 0;
     leases->expired_ms = now_ms;
     node->told = REACH_UNTOLD; /* also if its session has ended before */
+    node->silence = EPHOR__CAUSE__CAUSE_SILENT;
     node_report_reach(node, false, "it no longer answers");
 }

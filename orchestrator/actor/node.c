@@ -37,6 +37,7 @@ static void on_ssh_ready(void *data)
 {
     struct actor_node *node = data;
     node->phase = NODE_OPENING;
+    node->silence = EPHOR__CAUSE__CAUSE_NONE;
     node->refusal[0] = '\0';
     if (node->ssh != NULL)
         ssh_addresses(node->ssh, node->promises.ip, node->promises.own_ip, ADDRESS_SIZE);
@@ -56,6 +57,9 @@ static void on_ssh_close(void *data, int err, const char *text)
     else if (err != ERR_AGAIN)
         node->refusal[0] = '\0';
     text_copy_words(why, sizeof(why), node->refusal[0] != '\0' ? node->refusal : text);
+    node->silence = err == ERR_UNREACHABLE ? EPHOR__CAUSE__CAUSE_UNREACHABLE
+                    : ssh_was_unanswered(node->ssh) ? EPHOR__CAUSE__CAUSE_SILENT
+                    : EPHOR__CAUSE__CAUSE_NONE;
     node_lost(node, why);
 }
 

@@ -135,6 +135,7 @@ struct actor_node {
     /* what was reported about it */
     enum { REACH_UNTOLD, REACH_TOLD_UP, REACH_TOLD_DOWN } told;
     bool was_reachable; /* in the newest report, which is repeated for other news */
+    Ephor__Cause silence; /* SILENT or UNREACHABLE while nothing answers there; else NONE */
     char reported_text[TEXT_SIZE], told_boot[BOOT_SIZE];
     char logged_boot[BOOT_SIZE]; /* the log knows of it: see node_boot_is_logged */
     int64_t down_since_ms;

@@ -104,6 +104,7 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
 void node_report_up(struct actor_node *node)
 {
     char text[TEXT_SIZE] = "";
+    node->silence = EPHOR__CAUSE__CAUSE_NONE;
     if (node->claimed[0] != '\0') {
         node_report_reach(node, false, node->claimed);
         return;

@@ -29,6 +29,7 @@ struct remote_check {
     uint32_t status;  /* with is_ended */
     bool was_cut_off; /* with is_ended: by the time limit on the node */
     bool is_plugin;   /* of a checker: its output is text for people */
+    Ephor__Cause silence; /* of its node, if it cannot be asked */
     struct buf out, err;
     size_t member;            /* of a resource agent, by number in the policy */
     Ephor__AgentRole role;    /* likewise, when it was begun */

@@ -57,6 +57,7 @@ void remote_check_report_unasked(struct actor *actor, struct remote_check *remot
     if (text[0] == '\0')
         text_copy(text, sizeof(text), "it was refused");
     done.unasked = text;
+    done.unasked_cause = remote_check->silence;
     send_done(actor, remote_check, &done);
 }
 
@@ -93,6 +94,7 @@ void remote_check_report_end(struct actor *actor, struct remote_check *remote_ch
 static void drop_all(struct actor_node *node, const char *why)
 {
     while (node->remote_checks.list != NULL) {
+        node->remote_checks.list->silence = node->silence;
         remote_check_report_unasked(node->actor, node->remote_checks.list, why);
         remote_check_free(&node->remote_checks.list, node->remote_checks.list);
     }

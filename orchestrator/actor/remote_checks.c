@@ -81,6 +81,7 @@ static void place_on(struct actor_node *node, const Ephor__Check *check,
     const char *why = why_not(node, remote_check);
     append(&node->remote_checks.list, remote_check);
     if (why != NULL) {
+        remote_check->silence = node->silence;
         remote_check_report_unasked(node->actor, remote_check, why);
         remote_check_free(&node->remote_checks.list, remote_check);
     } else {

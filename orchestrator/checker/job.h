@@ -40,6 +40,7 @@ struct job_more { /* what most jobs need only while they run */
     int64_t received_ms; /* PASSIVE: when the last result came; 0: not looked at yet */
     char *text;          /* what is told of its opinion, and behind its end who holds a VIP, as the
                             newest answer says; NULL: neither */
+    uint8_t resource, offender_size; /* of the text: see struct check_more */
     uint32_t asked_from_s; /* see struct result */
     uint32_t found_s;      /* PASSIVE: when the last result was found, by its sender's clock */
     struct window window;
@@ -132,6 +133,10 @@ void job_set_duty(struct jobs *jobs, struct job *job, enum duty duty);
 
 /* job_duty.c: the same for all jobs, as an assignment lists them. */
 void jobs_take_duties(struct jobs *jobs, const ProtobufCBinaryData *duties);
+
+/* job_duty.c: a check of rates runs even while it stands by. Otherwise it would have no earlier
+ * reading when it is to confirm a failure. */
+bool job_needs_readings(const struct job *job);
 
 /* job_duty.c: make it dormant, without an opinion. */
 void job_suspend(struct jobs *jobs, struct job *job);

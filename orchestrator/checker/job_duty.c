@@ -2,6 +2,7 @@
  * one that stands by is dormant: it only counts its beats until the primary's next result arrives.
  * If none does, it runs the check itself. That needs no leader, and covers whatever the log does
  * not show: a lost quorum, a broken link, a primary that cannot keep up. */
+#include "checks/params.h"
 #include "orchestrator/checker/job.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/now.h"
@@ -30,6 +31,11 @@ static void set_dormant(struct jobs *jobs, struct job *job, bool is_dormant)
                  now_mono_ms());
 }
 
+bool job_needs_readings(const struct job *job)
+{
+    return strcmp(job->check->type, "snmp") == 0 && check_param(job->check, "rate")[0] != '\0';
+}
+
 void job_suspend(struct jobs *jobs, struct job *job)
 {
     job_cancel_run(job);
@@ -50,7 +56,8 @@ void job_set_duty(struct jobs *jobs, struct job *job, enum duty duty)
     if (was_standby == (duty == DUTY_STANDBY))
         return;
     if (duty == DUTY_STANDBY) {
-        job_suspend(jobs, job);
+        if (!job_needs_readings(job))
+            job_suspend(jobs, job);
         return;
     }
     if (job->is_dormant)

@@ -13,6 +13,15 @@ static const char *text_of(const struct job *job)
     return job->more == NULL || job->more->text == NULL ? "" : job->more->text;
 }
 
+/* Returns the size of the worst item's name if the text begins with it. A recalled result has no
+ * items, but mostly begins with the same one as the text before it. */
+static uint8_t find_offender(const struct job *job, const struct observation *o, const char *text)
+{
+    const char *name = o->item_count > 0 ? o->items[0].name : text_of(job);
+    size_t size = strnlen(name, o->item_count > 0 ? OBSERVATION_ITEM_SIZE : job->more->offender_size);
+    return strncmp(text, name, size) == 0 && text[size] == ' ' ? (uint8_t)size : 0;
+}
+
 /* The first line, and who holds the VIP. True: the line says something else than before. Without
  * memory there is none, and the opinion counts all the same. */
 static bool keep_text(struct jobs *jobs, struct job *job, const struct observation *o)
@@ -24,6 +33,8 @@ static bool keep_text(struct jobs *jobs, struct job *job, const struct observati
     struct job_more *more = job_change_more(jobs, job);
     if (more == NULL)
         return is_changed;
+    more->resource = (uint8_t)cause_find_resource(job->check, o);
+    more->offender_size = find_offender(job, o, text);
     free(more->text);
     more->text = malloc(size + holder_size);
     if (more->text != NULL) {
@@ -45,6 +56,8 @@ static void add_text(const struct report_item *item, Ephor__OpinionChange *chang
     job_add_items(job, change);
     if (job->more == NULL || job->more->text == NULL)
         return;
+    change->resource = job->more->resource;
+    change->offender_size = job->more->offender_size;
     change->text = job->more->text;
     change->holder = change->text + strlen(change->text) + 1;
 }
@@ -71,7 +84,10 @@ void job_recall_text(struct jobs *jobs, struct job *job)
     if (jobs->results == NULL || job->check->kind == EPHOR__CHECK_KIND__HOLDER)
         return;
     results_look(jobs->results, job->entry, &newest);
+    o.state = (Ephor__State)newest.state;
+    text_copy(o.reason, sizeof(o.reason), newest.reason);
     text_copy(o.output, sizeof(o.output), newest.output);
+    text_copy(o.perfdata, sizeof(o.perfdata), newest.perfdata);
     keep_text(jobs, job, &o);
 }
 
@@ -188,10 +204,9 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
     uint8_t cause_before = job->cause;
     job->cause = (uint8_t)cause_of(o);
     bool was_urgent = job->report.is_urgent;
-    bool is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL && o->serves;
-    job->state = is_urgent ? STATE_WARNING : o->state & 3U;
+    job->state = observation_vote(o) & 3U;
     if (job->state == STATE_WARNING)
-        job->report.is_urgent = is_urgent;
+        job->report.is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL;
     if (job->is_presumed_ok && job->state != STATE_OK) { /* a doubt, which is reported at once */
         job->is_known = true;
         job->opinion = STATE_OK;
@@ -211,6 +226,36 @@ void job_judge(struct jobs *jobs, struct job *job, const struct observation *o)
     job->is_outdated = false;
 }
 
+/* A run without a measurement leaves the opinion as it is. That would be wrong if the opinion says
+ * that the target does not answer, or could cause an action. */
+static bool may_abstain(const struct job *job)
+{
+    if (!job->is_known || job->opinion == STATE_OK)
+        return true;
+    return job->report.cause == CAUSE_WRONG &&
+           !(job->opinion == STATE_CRITICAL && job->check->failover);
+}
+
+/* A doubt ends, because quick retries could not settle it. */
+static void abstain(struct jobs *jobs, struct job *job)
+{
+    job->state = job->opinion;
+    job->cause = job->opinion == STATE_OK ? CAUSE_NONE : job->report.cause;
+    job->attempt = job->criticals = 0;
+    if (job->is_known && job->report.attempts > 0)
+        job_report_opinion(jobs, job);
+}
+
+/* A change between a warning and a critical finding keeps the vote, but needs `fall` or `rise`
+ * results like any other. */
+static bool doubts_urgency(const struct job *job, const struct observation *o)
+{
+    bool is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL;
+    return job->is_known && job->opinion == STATE_WARNING && job->state == STATE_WARNING &&
+           observation_vote(o) == EPHOR__STATE__STATE_WARNING && is_urgent != job->report.is_urgent &&
+           job->attempt + 1U < (is_urgent ? job->check->fall : job->check->rise);
+}
+
 void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
                int64_t started_wall_ms)
 {
@@ -219,6 +264,10 @@ void job_learn(struct jobs *jobs, struct job *job, const struct observation *o,
     o = forecast == NULL ? o : &warned;
     if (job_awaits_trend(jobs, job, o))
         job->state = STATE_OK;
+    else if (o->abstains && may_abstain(job))
+        abstain(jobs, job);
+    else if (doubts_urgency(job, o))
+        job->attempt++;
     else
         job_judge(jobs, job, o);
     report_trend(jobs, job, o, forecast);

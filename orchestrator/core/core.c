@@ -156,3 +156,11 @@ const char *core_check_name(const struct core *core, const struct check *check)
     const char *slash = strrchr(id, '/');
     return slash == NULL ? id : slash + 1;
 }
+
+void check_clear_text(struct check_more *more)
+{
+    memset(more->text, 0, sizeof(more->text));
+    more->is_of_observers = false;
+    more->resource = RESOURCE_UNSTATED;
+    more->offender_size = 0;
+}

@@ -262,6 +262,25 @@ static inline bool check_has_power(const struct check *check)
     return check->failover && check->probation == PROBATION_NONE;
 }
 
+/* The reverse of check_vote: returns the state that users see for an opinion or a doubt. */
+static inline enum state vote_shown(uint8_t vote, bool is_urgent)
+{
+    return vote == STATE_WARNING && is_urgent ? STATE_CRITICAL : (enum state)vote;
+}
+
+/* Returns how many observers have this state, as users see it, in their newest results. */
+static inline uint32_t census_shown(const struct census *census, enum state state)
+{
+    uint32_t warnings = census->newest[STATE_WARNING];
+    uint32_t urgent = census->urgent < warnings ? census->urgent : warnings;
+    if (state == STATE_WARNING)
+        return warnings - urgent;
+    return census->newest[state] + (state == STATE_CRITICAL ? urgent : 0);
+}
+
+/* Removes the text, and what is known about it. */
+void check_clear_text(struct check_more *more);
+
 /* The id of a check is like "web/web1/http". Its name is the part after the last slash. */
 static inline const char *core_check_id(const struct core *core, const struct check *check)
 {

@@ -124,6 +124,7 @@ struct check_more { /* More state, for checks that are not simply OK. */
     struct check_news news;
     struct census census;
     uint64_t changed_index;  /* It is on probation since this policy; 0: It has not failed yet. */
+    bool is_of_observers;    /* The text is their census, not a controller's result. */
     uint8_t resource;        /* enum resource, of the text */
     uint8_t offender_size;   /* So many bytes at the start of the text name the worst item. */
     uint8_t failing_percent; /* The controllers agree that it fails now and then; 0: They do not. */

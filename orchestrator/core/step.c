@@ -48,6 +48,18 @@ static bool is_well(const struct opinion_change *change)
     return change->state == STATE_OK && (change->attempts == 0 || change->suspect == STATE_OK);
 }
 
+static void keep_text(struct core *core, struct check *check, const struct opinion_change *change)
+{
+    struct check_more *more = core_change_check(core, check);
+    check_clear_text(more);
+    text_copy(more->text, TEXT_SIZE, change->text);
+    if (core->rules < RULES_HEALTH || more->text[0] == '\0')
+        return;
+    more->resource = change->resource < RESOURCE_COUNT ? (uint8_t)change->resource : RESOURCE_NONE;
+    more->offender_size =
+        change->offender_size <= strlen(more->text) ? (uint8_t)change->offender_size : 0;
+}
+
 /* Most checks are well, and what they say then is told once and not kept. */
 static void report_opinion(struct core *core, const struct opinion_change *change,
                            struct effects *effects)
@@ -55,7 +67,7 @@ static void report_opinion(struct core *core, const struct opinion_change *chang
     struct check *check = core_check(core, (int32_t)change->check);
     verdict_report(core, (int32_t)change->check, is_well(change) ? change->text : NULL, effects);
     if (check->has_more && check->verdict == STATE_OK && is_well(change) && !check->asks_holder)
-        memset(core_change_check(core, check)->text, 0, TEXT_SIZE);
+        check_clear_text(core_change_check(core, check));
 }
 
 /* The text of a warning must not describe a critical verdict, nor the other way round. */
@@ -65,7 +77,9 @@ static bool is_outvoted(const struct core *core, const struct check *check,
     enum state newest = change->attempts > 0 ? change->suspect : change->state;
     if (core_check_more(core, check)->partial.is_raised)
         return true;
-    return core->rules >= RULES_TRUTHFUL && newest != check_vote(check) &&
+    bool is_urgent = core->rules >= RULES_HEALTH && change->is_urgent;
+    return core->rules >= RULES_TRUTHFUL &&
+           (newest != check_vote(check) || vote_shown((uint8_t)newest, is_urgent) != check->verdict) &&
            (check->verdict == STATE_WARNING || check->verdict == STATE_CRITICAL) &&
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
 }
@@ -105,7 +119,7 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
         check_news_note_items(core, change);
         if (!survey_is_elsewhere(check, opinion) &&
             (check->asks_holder || (!is_well(change) && !is_outvoted(core, check, change))))
-            text_copy(core_change_check(core, check)->text, TEXT_SIZE, change->text);
+            keep_text(core, check, change);
     }
     for (uint32_t i = 0; i < f->opinions.count; i++)
         if (is_change_whole(core, &f->opinions.changes[i]))

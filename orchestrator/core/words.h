@@ -364,6 +364,7 @@ enum diagnosis_kind {
 };
 /* What has crossed a threshold. The numbers are in the log. */
 enum resource {
+    RESOURCE_UNSTATED, /* by a plugin, a passive result or an earlier release */
     RESOURCE_NONE,
     RESOURCE_DISK,
     RESOURCE_MEMORY,

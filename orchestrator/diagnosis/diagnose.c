@@ -348,7 +348,7 @@ void diagnose_check(const struct core *core, int32_t i, struct diagnosis *diagno
         if (check->asks_holder && diagnosis->kind == DIAGNOSIS_WRONG)
             diagnosis->kind = DIAGNOSIS_TAKEN;
         if (diagnosis->kind == DIAGNOSIS_WRONG && concern.cause == CAUSE_WRONG &&
-            diagnose_is_measured(core_check_more(core, check)->text))
+            diagnose_is_measured(core, concern.check))
             diagnosis->kind = DIAGNOSIS_LIMIT;
     }
     if (check->scope == SCOPE_VIP && concern.node == NONE && diagnosis->kind == DIAGNOSIS_UNKNOWN)
@@ -434,7 +434,7 @@ static bool is_seen_otherwise(const struct core *core)
 {
     uint32_t critical[CONTROLLERS_MAX] = {0}, good[CONTROLLERS_MAX] = {0};
     for (int32_t i = 0; i < core_check_count(core); i++) {
-        if (core_check(core, i)->verdict != STATE_CRITICAL ||
+        if (check_vote(core_check(core, i)) != STATE_CRITICAL ||
             core_check(core, i)->scope == SCOPE_VIP)
             continue;
         struct check_views sight = survey_views(core, i);

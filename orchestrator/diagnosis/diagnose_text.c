@@ -145,34 +145,60 @@ void diagnose_add_ssh(const struct core *core, uint32_t up, uint32_t down,
 
 /* ---------------------------------------------------------------- the next step */
 
-/* By the outputs of the built-in checks and trends, and of the Monitoring Plugins, which begin with
- * a word. */
-static const char *next_for_output(const char *output)
+/* Plugins and earlier releases state only in words what they have measured. */
+static enum resource resource_in_words(const char *output)
 {
     static const struct {
-        const char *built_in, *plugin, *next;
+        const char *words, *first_word;
+        enum resource resource;
     } kinds[] = {
-        {"% full", "DISK ",
-         N_("free some space: 'df -h', 'df -i' and 'du -xh / | sort -h' show what uses it")},
-        {"% of memory in use", "SWAP ",
-         N_("find what uses the memory: 'ps -eo rss,args --sort=-rss | head'")},
-        {" processors (", "LOAD ", N_("find what causes the load: 'top', 'vmstat 1'")},
-        {"es are called ", "PROCS ",
-         N_("check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'")},
-        {" was changed ", "FILE_AGE ", N_("check the job that writes this file")},
-        {" full in ", NULL, N_("find what makes this value grow; its graph shows since when")},
-        {" critical in ", NULL, N_("find what makes this value grow; its graph shows since when")},
+        {"% full", "DISK ", RESOURCE_DISK},
+        {"% of memory in use", "SWAP ", RESOURCE_MEMORY},
+        {" processors (", "LOAD ", RESOURCE_LOAD},
+        {"es are called ", "PROCS ", RESOURCE_PROCESSES},
+        {" was changed ", "FILE_AGE ", RESOURCE_FILE},
+        {" full in ", NULL, RESOURCE_TREND},
+        {" critical in ", NULL, RESOURCE_TREND},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-        if (strstr(output, kinds[i].built_in) != NULL ||
-            (kinds[i].plugin != NULL && text_starts_with(output, kinds[i].plugin)))
-            return _(kinds[i].next);
-    return NULL;
+        if (strstr(output, kinds[i].words) != NULL ||
+            (kinds[i].first_word != NULL && text_starts_with(output, kinds[i].first_word)))
+            return kinds[i].resource;
+    return RESOURCE_NONE;
 }
 
-bool diagnose_is_measured(const char *output)
+static enum resource resource_of(const struct check_more *more)
 {
-    return next_for_output(output) != NULL;
+    return more->resource == RESOURCE_UNSTATED ? resource_in_words(more->text)
+                                               : (enum resource)more->resource;
+}
+
+bool diagnose_is_measured(const struct core *core, int32_t check)
+{
+    return resource_of(core_check_more(core, core_check(core, check))) != RESOURCE_NONE;
+}
+
+static void next_for_limit(const struct check_more *more, const char *where,
+                           char next[DIAGNOSIS_SIZE])
+{
+    static const char *const steps[RESOURCE_COUNT] = {
+        [RESOURCE_MEMORY] = N_("find what uses the memory: 'ps -eo rss,args --sort=-rss | head'"),
+        [RESOURCE_LOAD] = N_("find what causes the load: 'top', 'vmstat 1'"),
+        [RESOURCE_PROCESSES] =
+         N_("check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'"),
+        [RESOURCE_FILE] = N_("check the job that writes this file"),
+        [RESOURCE_TREND] = N_("find what makes this value grow; its graph shows since when"),
+    };
+    enum resource resource = resource_of(more);
+    char path[TEXT_SIZE];
+    text_format(path, sizeof(path), "%.*s", (int)more->offender_size, more->text);
+    if (resource == RESOURCE_DISK)
+        diagnose_add(next,
+                     "on %s, free some space: 'df -h', 'df -i' and 'du -xh %s | sort -h' show what "
+                     "uses it",
+                     where, path[0] == '\0' ? _("MOUNT_POINT") : path);
+    else if (steps[resource] != NULL)
+        diagnose_add(next, "on %s, %s", where, _(steps[resource]));
 }
 
 static void next_for_wrong(const struct core *core, const struct concern *concern,
@@ -334,9 +360,7 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
         next_for_wrong(core, concern, where, next);
         break;
     case DIAGNOSIS_LIMIT:
-        diagnose_add(
-            next, "on %s, %s", where,
-            next_for_output(core_check_more(core, core_check(core, concern->check))->text));
+        next_for_limit(core_check_more(core, core_check(core, concern->check)), where, next);
         break;
     case DIAGNOSIS_PATH:
         diagnose_add(next, "%s is healthy; on %s, try 'ip route get %s' and 'mtr %s'", where, who,

@@ -29,8 +29,8 @@ void diagnose_write_answers(const struct core *core, uint32_t none, uint32_t som
 void diagnose_add_ssh(const struct core *core, uint32_t up, uint32_t down,
                       char line[DIAGNOSIS_SIZE]);
 
-/* Is this the output of a check of disk space, memory, load, processes or the age of a file? */
-bool diagnose_is_measured(const char *output);
+/* Has the check measured too much or too little of a resource, such as disk space or memory? */
+bool diagnose_is_measured(const struct core *core, int32_t check);
 
 /* What to do about it. check, node: NONE; seat: 0 where it concerns none. */
 struct concern {

@@ -31,7 +31,7 @@ static bool is_down(const struct core *core, int32_t i, const struct ground *g)
     const struct node *node = core_node(core, i);
     int32_t worst = node->verdict == STATE_CRITICAL ? tally_worst(core, node->checks) : NONE;
     if (worst != NONE &&
-        !diagnose_is_measured(core_check_more(core, core_check(core, worst))->text))
+        !diagnose_is_measured(core, worst))
         return true;
     if (g->ssh_up != 0)
         return false;

@@ -74,6 +74,8 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].items = (struct item_set){m->changes[i]->item_bits, m->changes[i]->item_count,
                                              m->changes[i]->first_item};
         changes[i].holder = m->changes[i]->holder;
+        changes[i].resource = m->changes[i]->resource;
+        changes[i].offender_size = m->changes[i]->offender_size;
         changes[i].is_urgent = m->changes[i]->urgent;
         changes[i].failing_percent = m->changes[i]->failing_percent;
         changes[i].failing = m->changes[i]->failing;
@@ -106,6 +108,7 @@ static bool census_from_message(const Ephor__Census *m, struct fact *fact,
         struct census_change *to = &changes[i];
         *to = (struct census_change){.check = from->check,
                                      .watchers = from->watchers,
+.urgent = from->urgent,
                                      .silent = from->silent,
                                      .unconfirmed = from->unconfirmed};
         to->failing_percent = from->failing_percent;

@@ -89,6 +89,18 @@ static void on_end(struct ephor_talk *talk, enum ephor_state state, const char *
     fuzz->has_ended = true;
 }
 
+static void on_item(struct ephor_talk *talk, const char *name, enum ephor_state state)
+{
+    (void)talk;
+    if ((unsigned)state > EPHOR_UNKNOWN || strlen(name) >= EPHOR_TEXT_SIZE)
+        abort();
+}
+
+static void on_mark(struct ephor_talk *talk)
+{
+    (void)talk;
+}
+
 static void on_reconnect(struct ephor_talk *talk)
 {
     struct fuzz *fuzz = (struct fuzz *)(void *)talk;
@@ -175,7 +187,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct ephor_talk_ops ops = {setting,   on_send, on_secure,    on_measure,
                                               on_end,    on_now,  on_reconnect, NULL,
-                                              on_random, on_keep, NULL};
+                                              on_random, on_keep, NULL, on_item, on_mark, on_mark};
     if (size < 2)
         return 0;
     size_t used;

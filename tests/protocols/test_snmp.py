@@ -82,9 +82,9 @@ def patch(message, path, byte):
 def test_examples():
     expect(PORT, example("links", "snmp").replace("Gi1/0/*", "lo"), "ok ..: lo is 1 ")
     expect(PORT, example("links", "snmp"), "unknown .no-data.: no row of ifName matches 'Gi1/0/")
-    expect(PORT, example("traffic", "snmp").replace("Gi1/0/*", "lo"), "ok ..: no rate yet")
+    expect(PORT, example("traffic", "snmp").replace("Gi1/0/*", "lo"), "unknown .no-data.: no rate yet")
     expect(PORT, example("disks", "snmp", "same-secret"),
-           "warning .*/my_data is 85%, wanted at most 80% .*s /=50%;80;90 /my_data=85%;80;90 /huge=25%;80;90$")
+           "warning .*/my_data is 85%, wanted at most 80%; .*s /=50%;80;90 /my_data=85%;80;90 /huge=25%;80;90$")
     expect(PORT, example("disks", "snmp", "same-secret").replace('"/*"', r'"C:\\*"'), "critical .*is 95%")
     expect(PORT, example("mains", "snmp"), "critical .wrong.: value is 5, wanted 3")
     expect(PORT, example("battery", "snmp"), "warning .*value is 15, wanted at least 20")
@@ -103,7 +103,10 @@ def test_values():
 
 def test_tables():
     expect(PORT, TABLE + login(), "ok ..: port1 is 1, port3 is 3, port4 is 4, port5 is 5 and 145 more")
-    expect(PORT, f'{TABLE} warning = "148"; critical = "149";', "critical .*port149 is 149, port150 is 150")
+    expect(PORT, f'{TABLE} warning = "148"; critical = "149";', "critical .threshold.: port150 is 150.*; port149 is")
+    expect(PORT, f'{TABLE} critical = "1";', "critical .threshold.: port3 is 3.*; and 139 more; ")
+    expect(PORT, f'{TABLE} rows = [ "port1", "port2" ];', "unknown .no-data.: port2 is without a value")
+    expect(PORT, f'{TABLE} rows = [ "port1", "port2" ]; no_data = "ok";', "ok ..: port1 is 1 ")
     expect(PORT, f'{TABLE} rows = [ "port9", "gone" ]; no_data = "warning";', "warning .no-data.*'gone'")
     expect(PORT, f'{TABLE} rows = [ "port9", "gone" ]; critical = "1";', "critical .*port9 is 9")
     expect(PORT, f'{SNMP} oid = "{OWN}.2"; names_oid = "{OWN}.2"; rows = [ "7.130" ];', "ok ..: 7.130 is 130 ")

@@ -283,6 +283,13 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     return ssh;
 }
 
+/* Only remote checks use this, and the simulated ones do not pass through the actor. */
+bool ssh_was_unanswered(const struct ssh *ssh)
+{
+    (void)ssh;
+    return false;
+}
+
 void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)
 {
     text_format(node, size, "10.1.0.%d", (int)(ssh->node - ssh->process->whole->nodes) + 1);

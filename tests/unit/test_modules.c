@@ -39,7 +39,7 @@ TEST(the_example_works)
                     "17 are waiting");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " length=17;100;"));
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "170\n", false), WARNING,
-                    "threshold", "170 are waiting; length is 170, wanted at most 100");
+                    "threshold", "length is 170, wanted at most 100; 170 are waiting");
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "what?\n", false), CRITICAL,
                     "wrong", "tells no length");
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "1", false), CRITICAL, "closed",

@@ -73,7 +73,7 @@ static void judge_values(Ephor__Check check)
                     "value is inf");
     ASSERT_OBSERVED(
         ask(&check, SERIES("web1:80", "3") " or " SERIES("web 2", "8"), "0:6", "unknown"), CRITICAL,
-        "threshold", "2 series have values; web_2 is 8, wanted at most 6");
+        "threshold", "web_2 is 8, wanted at most 6; 2 series have values");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " web1:80=3;;0:6 web_2=8;;0:6"));
 }
 

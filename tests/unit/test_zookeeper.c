@@ -111,7 +111,7 @@ TEST(a_server_answers, .omit = !(has_server() & need_program("java", "default-jr
     check.params = params;
     check.n_params = 1;
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "threshold",
-                    "it serves, mode standalone; outstanding is 0, wanted any other value");
+                    "outstanding is 0, wanted any other value; it serves, mode standalone");
     check.timeout_ms = 200;
     server_pause(m.pid);
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "hung", "connected, but no answer within 200ms");

@@ -17,7 +17,16 @@ struct snmp_rate { /* It has no samples when zeroed. */
     struct snmp_sample start, next_start, last; /* Their counts include the wraps. */
 };
 
-/* Returns the increase per second, or NAN until the samples span the window. */
+struct snmp_wait { /* for a rate; it has not begun when zeroed */
+    int64_t since_us; /* by the controller's clock, because the agent's may stand still */
+    uint32_t runs;
+};
+
+/* Counts a run without a rate. Returns false once the rate is overdue. */
+bool snmp_wait_extend(struct snmp_wait *wait, int64_t now_us, uint32_t window_ticks);
+
+/* Returns the increase per second, or NAN until the samples span the window, and while the counter
+ * grows but the time does not. */
 double snmp_rate_add(struct snmp_rate *rate, struct snmp_sample sample, bool is_32_bits,
                      uint32_t window_ticks);
 

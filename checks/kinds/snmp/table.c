@@ -16,9 +16,10 @@ struct list {
 };
 
 struct tally {
-    struct list all, unexpected, alerting, not_numbers;
+    struct list all, unexpected, not_numbers, absent, overdue;
     unsigned pending; /* rows whose rate is not known yet */
-    bool is_critical;
+    bool may_abstain;
+    bool is_alerting, is_critical;
 };
 
 /* ---------------------------------------------------------------- values */
@@ -96,6 +97,7 @@ void snmp_read_value(const struct snmp_binding *binding, struct snmp_value *valu
 /* ---------------------------------------------------------------- counters */
 
 struct kept_counters {
+    struct snmp_wait wait; /* until all rows have a rate */
     size_t count;
     struct snmp_counter list[];
 };
@@ -164,6 +166,16 @@ static double compute(const struct ephor_talk *talk, const struct snmp_table *ta
     return isnan(scale) ? number : number * scale;
 }
 
+static void await_rate(struct ephor_talk *talk, const struct snmp_table *table,
+                       struct snmp_row *row, struct tally *tally)
+{
+    tally->pending++;
+    if (snmp_wait_extend(&row->counter.wait, ephor_now_us(talk), table->window_ticks))
+        return;
+    list_row(&tally->overdue, row->name, "without a rate");
+    ephor_item(talk, row->name, EPHOR_UNKNOWN);
+}
+
 static void measure_row(struct ephor_talk *talk, const struct snmp_table *table,
                         struct snmp_row *row, struct tally *tally)
 {
@@ -175,9 +187,10 @@ static void measure_row(struct ephor_talk *talk, const struct snmp_table *table,
     double number = compute(talk, table, row);
     char label[SNMP_NAME_SIZE], text[48];
     if (!isfinite(number)) {
-        tally->pending++;
+        await_rate(talk, table, row, tally);
         return;
     }
+    row->counter.wait.runs = 0;
     text_format(text, sizeof(text), fabs(number) >= 1e4 && fabs(number) < 1e20 ? "%.0f" : "%.5g",
                 number);
     if (is_rate || table->has_totals) /* Further digits would only fill the performance data. */
@@ -189,30 +202,7 @@ static void measure_row(struct ephor_talk *talk, const struct snmp_table *table,
     ephor_measure(talk, label, number, unit, warning, critical);
     list_row(&tally->all, row->name, text);
     tally->is_critical |= range_breaks(critical, number);
-    if (range_breaks(critical, number) || range_breaks(warning, number))
-        list_row(&tally->alerting, row->name, text);
-}
-
-static void judge_row(struct ephor_talk *talk, const struct snmp_table *table, struct snmp_row *row,
-                      struct tally *tally)
-{
-    const char *expect = ephor_setting(talk, "expect");
-    char quoted[SNMP_TEXT_SIZE + 2];
-    /* Tables have gaps, virtual file systems have no size, and ports without a link no speed. */
-    if (row->value.type == 0 || (table->has_totals && !isnormal(row->total)))
-        return;
-    bool is_number = !isnan(row->value.number);
-    text_format(quoted, sizeof(quoted), is_number ? "%s" : "'%s'", row->value.text);
-    if (expect[0] != '\0' && strcmp(expect, row->value.text) != 0)
-        list_row(&tally->unexpected, row->name, quoted);
-    if (is_number)
-        measure_row(talk, table, row, tally);
-    else if (table->has_totals || table->window_ticks > 0 ||
-             ephor_setting(talk, "warning")[0] != '\0' ||
-             ephor_setting(talk, "critical")[0] != '\0')
-        list_row(&tally->not_numbers, row->name, quoted);
-    else
-        list_row(&tally->all, row->name, quoted);
+    tally->is_alerting |= tally->is_critical || range_breaks(warning, number);
 }
 
 static enum ephor_state state_without_data(const struct ephor_talk *talk)
@@ -224,32 +214,92 @@ static enum ephor_state state_without_data(const struct ephor_talk *talk)
                                            : EPHOR_UNKNOWN;
 }
 
+/* Tables have gaps, virtual file systems have no size, and ports without a link no speed. That
+ * matters only for a row that the user has named. */
+static void skip_row(struct ephor_talk *talk, const struct snmp_table *table,
+                     const struct snmp_row *row, struct tally *tally)
+{
+    if (!patterns_have_name(&table->patterns, row->name))
+        return;
+    list_row(&tally->absent, row->name,
+             row->value.type == 0 ? "without a value" : "without a total");
+    ephor_item(talk, row->name, state_without_data(talk));
+}
+
+static void judge_row(struct ephor_talk *talk, const struct snmp_table *table, struct snmp_row *row,
+                      struct tally *tally)
+{
+    const char *expect = ephor_setting(talk, "expect");
+    char quoted[SNMP_TEXT_SIZE + 2];
+    if (row->value.type == 0 || (table->has_totals && !isnormal(row->total))) {
+        skip_row(talk, table, row, tally);
+        return;
+    }
+    bool is_number = !isnan(row->value.number);
+    text_format(quoted, sizeof(quoted), is_number ? "%s" : "'%s'", row->value.text);
+    if (expect[0] != '\0' && strcmp(expect, row->value.text) != 0) {
+        list_row(&tally->unexpected, row->name, quoted);
+        ephor_item(talk, row->name, EPHOR_CRITICAL);
+    }
+    if (is_number)
+        measure_row(talk, table, row, tally);
+    else if (table->has_totals || table->window_ticks > 0 ||
+             ephor_setting(talk, "warning")[0] != '\0' ||
+             ephor_setting(talk, "critical")[0] != '\0')
+        list_row(&tally->not_numbers, row->name, quoted);
+    else
+        list_row(&tally->all, row->name, quoted);
+}
+
+/* Returns true if it has ended the check because of rows that could not be measured. */
+static bool report_gaps(struct ephor_talk *talk, const struct snmp_table *table,
+                        struct tally *tally)
+{
+    enum ephor_state missing = state_without_data(talk);
+    char pattern[PATTERN_SIZE];
+    if (tally->not_numbers.count > 0)
+        ephor_end(talk, EPHOR_UNKNOWN, "unsupported", "%s, wanted a number",
+                  close_list(&tally->not_numbers));
+    else if (missing != EPHOR_OK && patterns_find_unmatched(&table->patterns, pattern))
+        ephor_end(talk, missing, "no-data", "no row of %.200s matches '%s'",
+                  ephor_setting(talk, "names_oid"), pattern);
+    else if (missing != EPHOR_OK && tally->absent.count > 0)
+        ephor_end(talk, missing, "no-data", "%s", close_list(&tally->absent));
+    else if (tally->overdue.count > 0)
+        ephor_end(talk, EPHOR_UNKNOWN, "no-data",
+                  "%s: use a 64-bit counter or a shorter interval, and verify that sysUpTime grows",
+                  close_list(&tally->overdue));
+    else
+        return false;
+    return true;
+}
+
+static void report_pending(struct ephor_talk *talk, const struct snmp_table *table,
+                           const struct tally *tally)
+{
+    if (tally->may_abstain)
+        ephor_abstain(talk);
+    ephor_end(talk, EPHOR_UNKNOWN, "no-data",
+              "no rate yet: it needs two readings that are %u s apart", table->window_ticks / 100);
+}
+
 /* A row that is missing or unreadable must not hide a critical one. */
 static void report(struct ephor_talk *talk, const struct snmp_table *table, struct tally *tally)
 {
     enum ephor_state missing = state_without_data(talk);
     const char *reason = missing == EPHOR_OK ? "" : "no-data";
     bool is_single = ephor_setting(talk, "names_oid")[0] == '\0';
-    char pattern[PATTERN_SIZE];
+    if (tally->unexpected.count == 0 && !tally->is_critical && report_gaps(talk, table, tally))
+        return;
     if (tally->unexpected.count > 0)
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "%s, wanted %.256s",
                   close_list(&tally->unexpected), ephor_setting(talk, "expect"));
-    else if (!tally->is_critical && tally->not_numbers.count > 0)
-        ephor_end(talk, EPHOR_UNKNOWN, "unsupported", "%s, wanted a number",
-                  close_list(&tally->not_numbers));
-    else if (!tally->is_critical && missing != EPHOR_OK &&
-             patterns_find_unmatched(&table->patterns, pattern))
-        ephor_end(talk, missing, reason, "no row of %.200s matches '%s'",
-                  ephor_setting(talk, "names_oid"), pattern);
-    else if (tally->alerting.count > 1)
-        ephor_end(talk, EPHOR_OK, "", "%s", close_list(&tally->alerting));
-    else if (tally->alerting.count == 1) /* The checker appends the value and its threshold. */
+    else if (tally->is_alerting) /* The checker adds the values and their thresholds. */
         ephor_end(talk, EPHOR_OK, "", "%.200s", ephor_setting(talk, "oid"));
-    else if (tally->all.count > 0)
+    else if (tally->all.count > 0 && !tally->may_abstain)
         ephor_end(talk, EPHOR_OK, "", "%s", close_list(&tally->all));
     else if (tally->pending > 0)
-        ephor_end(talk, EPHOR_OK, "", "no rate yet: it needs two readings that are %u s apart",
-                  table->window_ticks / 100);
+        report_pending(talk, table, tally);
     else
         ephor_end(talk, missing, reason, "it has no value for %.200s%s%s",
                   ephor_setting(talk, "oid"), table->has_totals ? " with a total" : "",
@@ -275,5 +325,10 @@ void snmp_judge_table(struct ephor_talk *talk, struct snmp_table *table)
         if (kept != NULL)
             kept->list[i] = table->rows[i].counter;
     }
+    /* Rows that come and go must not keep the check from judging the others. */
+    if (kept != NULL && tally.pending > 0)
+        tally.may_abstain = snmp_wait_extend(&kept->wait, ephor_now_us(talk), table->window_ticks);
+    else if (kept != NULL)
+        kept->wait.runs = 0;
     report(talk, table, &tally);
 }

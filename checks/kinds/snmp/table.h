@@ -18,6 +18,7 @@ struct snmp_value {
 struct snmp_counter {
     uint64_t row; /* a hash of its index and name */
     struct snmp_rate rate;
+    struct snmp_wait wait;
 };
 
 struct snmp_row {

@@ -233,7 +233,7 @@ bool vip_any_is_strict(const struct core *core, int32_t service)
 bool vip_is_down(const struct core *core, const struct vip *vip)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->verdict == STATE_CRITICAL &&
+        if (check_vote(core_check(core, i)) == STATE_CRITICAL &&
             !site_excuses_check(core, core_check(core, i)))
             return true;
     return false;

@@ -239,6 +239,8 @@ static void visit_census(struct visit *v, struct census *census)
         return;
     visit_u16(v, &census->watchers);
     visit_u16(v, &census->silent);
+    if (v->version >= VERSION_HEALTH)
+        visit_u16(v, &census->urgent);
     visit_u16(v, &census->unconfirmed);
     for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
         visit_u16(v, &census->votes[state]);
@@ -316,6 +318,9 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
     visit_time(v, &check->since_ms);
     visit_text(v, more.text, sizeof(more.text));
     if (v->version >= VERSION_HEALTH) {
+        visit_bool(v, &more.is_of_observers);
+        visit_u8(v, &more.resource, RESOURCE_COUNT);
+        visit_u8(v, &more.offender_size, TEXT_SIZE);
         visit_bool(v, &check->is_urgent);
         visit_u8(v, &more.failing_percent, 101);
         visit_partial(v, &more.partial);

@@ -14,11 +14,12 @@ static uint16_t saturated(uint32_t number)
 }
 
 /* Where nobody looks, nothing is left of what was said. */
-static struct census census_of(const struct census_change *change)
+static struct census census_of(const struct core *core, const struct census_change *change)
 {
     struct census census = {.watchers = saturated(change->watchers)};
     if (change->watchers == 0)
         return census;
+    census.urgent = core->rules >= RULES_HEALTH ? saturated(change->urgent) : 0;
     census.silent = saturated(change->silent);
     census.unconfirmed = saturated(change->unconfirmed);
     for (int state = STATE_OK; state <= STATE_CRITICAL; state++) {
@@ -47,7 +48,7 @@ static void apply_change(struct core *core, const struct census_change *change,
                          struct effects *effects)
 {
     struct check *check = core_check(core, (int32_t)change->check);
-    struct census census = census_of(change);
+    struct census census = census_of(core, change);
     enum state before = (enum state)check->verdict;
     struct distribution was = {.seats = 0}, is = {.seats = 0};
     if (core->rules >= RULES_HEALTH && census.watchers > 0)
@@ -64,7 +65,10 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (check->verdict != before && census.watchers > 0 && !check->auto_observers && !core_check_more(core, check)->partial.is_raised) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
-        text_format(core_change_check(core, check)->text, TEXT_SIZE, "observers: %s", text);
+        struct check_more *more = core_change_check(core, check);
+        check_clear_text(more);
+        more->is_of_observers = core->rules >= RULES_HEALTH;
+        text_format(more->text, TEXT_SIZE, "observers: %s", text);
     }
 }
 
@@ -111,7 +115,7 @@ void core_census_text(const struct census *census, char text[LINE_SIZE])
     text[0] = '\0';
     for (int i = 0; i < 3; i++) {
         told += census->newest[order[i]];
-        add_some(text, census, census->newest[order[i]], _("report "), _(state_name(order[i])));
+        add_some(text, census, census_shown(census, order[i]), _("report "), _(state_name(order[i])));
     }
     add_some(text, census, census->silent, "", _("have no result yet"));
     add_some(text, census, census->watchers > told ? census->watchers - told : 0, "",

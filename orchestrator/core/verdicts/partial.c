@@ -101,7 +101,8 @@ static void raise_verdict(struct core *core, struct check *check, struct check_m
     check->is_urgent =
         more->partial.failing == FAILING_CLEARLY && more->failing_percent >= URGENT_PERCENT;
     check->verdict = check->is_urgent ? STATE_CRITICAL : STATE_WARNING;
-    more->resource = more->offender_size = 0;
+    check_clear_text(more);
+    more->resource = RESOURCE_NONE;
     text_format_words(more->text, TEXT_SIZE, "%s%s%s", partial_write_share(core, check, share),
                       failure[0] == '\0' ? "" : ": ", failure);
 }
@@ -125,7 +126,7 @@ void partial_raise(struct core *core, int32_t i, uint32_t needed)
     more->partial.failing = failing;
     more->failing_percent = percent;
     if (more->partial.is_raised)
-        memset(more->text, 0, TEXT_SIZE);
+        check_clear_text(more);
     more->partial.is_raised = percent > 0 && check->verdict == STATE_OK;
     if (more->partial.is_raised)
         raise_verdict(core, check, more);

@@ -54,6 +54,7 @@ static void add_census(const struct census *census, bool with_doubt, struct coun
 {
     const uint16_t *votes = with_doubt ? census->newest : census->votes;
     count->watchers += census->watchers;
+    count->urgent += census->urgent < votes[STATE_WARNING] ? census->urgent : votes[STATE_WARNING];
     count->able += census->silent;
     count->silent += census->silent;
     count->has_doubt |= census->unconfirmed > 0;

@@ -52,13 +52,14 @@ static bool is_meant(const Ephor__Check *check, const char *name, const char *ta
 }
 
 static void report_names(const Ephor__Policy *policy, const char *name, const char *target,
-                         const char *why)
+                         bool is_missing)
 {
+    const char *why = is_missing ? "there is no check" : "several checks are";
     size_t shown = 0;
     out_error("%s '%s%s%s'%s", why, name, target == NULL ? "" : " ", target == NULL ? "" : target,
               policy->n_checks > 0 ? "; there are:" : "");
     for (size_t i = 0; i < policy->n_checks && shown < NAMES_SHOWN_MAX; i++)
-        if (is_meant(policy->checks[i], name, NULL) || strcmp(why, "there is no check") == 0) {
+        if (is_meant(policy->checks[i], name, NULL) || is_missing) {
             fprintf(stderr, "  %s\n", policy->checks[i]->id);
             shown++;
         }
@@ -74,13 +75,13 @@ static const Ephor__Check *find_check(const Ephor__Policy *policy, const char *n
         if (!is_meant(policy->checks[i], name, target))
             continue;
         if (found != NULL) {
-            report_names(policy, name, target, "several checks are");
+            report_names(policy, name, target, false);
             return NULL;
         }
         found = policy->checks[i];
     }
     if (found == NULL)
-        report_names(policy, name, target, "there is no check");
+        report_names(policy, name, target, true);
     return found;
 }
 
@@ -237,6 +238,8 @@ static bool run_compared(struct try *try)
         if (!run_one(try, policy->checks[number]))
             return false;
         result.state = (uint8_t)try->seen.state;
+        result.serves = try->seen.serves;
+        text_copy(result.reason, sizeof(result.reason), try->seen.reason);
         text_copy(result.output, sizeof(result.output), try->seen.output);
         text_copy(result.perfdata, sizeof(result.perfdata), try->seen.perfdata);
         results_write(try->results, number, &result);
@@ -275,6 +278,8 @@ static void print_seen(const struct try *try)
            o->reason[0] == '\0' ? "" : ")");
     print_lines(o->output);
     print_lines(o->perfdata);
+    if (o->serves)
+        print_lines("the target serves, so this causes no restart or failover");
 }
 
 /* The exit status is that of a plugin. */

@@ -9,6 +9,8 @@ static void add_opinion(struct tally *tally, const struct said *said, uint32_t s
 {
     bool doubts = said->attempts > 0;
     uint8_t newest = doubts ? said->suspect : said->state;
+    if (said->is_urgent && (said->state == STATE_WARNING || newest == STATE_WARNING))
+        tally->urgent += sign;
     if (said->state < STATE_UNKNOWN)
         tally->votes[said->state] += sign;
     tally->unconfirmed += doubts ? sign : 0;
@@ -136,6 +138,7 @@ bool census_take(struct census_table *table, struct census_change *change)
     tally->is_dirty = false;
     *change = (struct census_change){.check = check,
                                      .watchers = limited(tally->watchers),
+.urgent = limited(tally->urgent),
                                      .silent = limited(tally->silent),
                                      .unconfirmed = limited(tally->unconfirmed)};
     for (int i = 0; i < 3; i++) {

@@ -12,6 +12,7 @@
 struct said { /* by one observer about one check */
     bool looks;
     bool is_known; /* it has an opinion */
+    bool is_urgent; /* See struct opinion. */
     uint8_t state;
     uint8_t suspect;  /* with attempts > 0: what its newest answers say instead */
     uint8_t attempts; /* how many of them in a row */
@@ -24,7 +25,7 @@ struct voice {
 };
 
 struct tally { /* as struct census of the core, without its limits */
-    uint32_t watchers, silent, unconfirmed;
+    uint32_t watchers, urgent, silent, unconfirmed;
     uint32_t votes[3], newest[3], answers[3];
     uint32_t failing[3], percent_sum;
     bool is_dirty; /* it changed and was not taken */

@@ -43,6 +43,7 @@ struct observers {
     struct watcher *watchers;
     struct census_table table;
     struct timer *gather;
+    uint32_t rules; /* under which the census was compared with the log */
     bool is_gathering;
     bool is_proposed;      /* one fact at a time */
     int64_t held_until_ms; /* the census in the log stays until then, unless all have reported */
@@ -175,6 +176,8 @@ static bool is_told(const struct core *core, const struct census_change *c)
         if (told->votes[i] != c->votes[i] || told->newest[i] != c->newest[i] ||
             told->answers[i] != c->answers[i] || told->failing[i] != c->failing[i])
             return false;
+    if (core->rules >= RULES_HEALTH && told->urgent != c->urgent)
+        return false;
     return told->watchers == c->watchers && told->silent == c->silent && told->failing_percent == c->failing_percent &&
            told->unconfirmed == c->unconfirmed;
 }
@@ -211,6 +214,7 @@ static void batch_fill(struct observers *o, struct batch *batch)
             continue;
         ephor__census_check__init(to);
         to->check = c->check;
+        to->urgent = c->urgent;
         to->watchers = c->watchers;
         to->silent = c->silent;
         to->unconfirmed = c->unconfirmed;
@@ -265,6 +269,7 @@ static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__Op
 {
     struct said said = {.looks = true,
                         .is_known = true,
+.is_urgent = c->urgent,
                         .state = (uint8_t)c->state,
                         .suspect = (uint8_t)c->suspect,
 .failing = c->failing & 3U,
@@ -445,6 +450,11 @@ void observers_work(struct observers *o)
 {
     if (o->quorum->mesh == NULL)
         return;
+    const struct core *core = o->quorum->machine.core;
+    if (core != NULL && core->rules != o->rules) { /* Earlier rules have dropped some counts. */
+        o->rules = core->rules;
+        census_report_all(&o->table);
+    }
     drop_silent(o);
     update_all(o);
     propose(o);

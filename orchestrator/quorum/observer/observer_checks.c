@@ -165,6 +165,7 @@ static void take_change(struct observer_check *look, const Ephor__OpinionChange 
 {
     forget(look);
     look->is_known = true;
+    look->is_urgent = change->urgent;
     look->state = (uint8_t)change->state;
     look->suspect = (uint8_t)change->suspect;
     look->attempts = (uint8_t)(change->attempts < ATTEMPTS_MAX ? change->attempts : ATTEMPTS_MAX);
@@ -243,6 +244,7 @@ void observer_checks_report(const struct observer_checks *looks, Ephor__Report *
         ephor__opinion_change__init(to);
         to->check = (uint32_t)i;
         to->state = (Ephor__State)look->state;
+        to->urgent = look->is_urgent;
         to->suspect = (Ephor__State)look->suspect;
         to->attempts = look->attempts;
         to->cause = (Ephor__Cause)look->cause;
@@ -287,12 +289,13 @@ void observer_checks_feed(const struct observer_checks *looks, Ephor__FeedLooks 
         feed->silent += !look->is_known;
         if (!look->is_known)
             continue;
-        feed->states[look->state]++;
+        enum state state = vote_shown(look->state, look->is_urgent);
+        feed->states[state]++;
         if (look->state == STATE_OK || is_elsewhere(looks, i) || feed->n_wrong == WRONG_MAX)
             continue;
         ephor__feed_look__init(to);
         to->check = looks->policy->checks[i]->id;
-        to->state = (Ephor__State)look->state;
+        to->state = (Ephor__State)state;
         to->text = look->text == NULL ? to->text : look->text;
         feed->wrong[feed->n_wrong++] = to;
     }

@@ -13,6 +13,7 @@
 struct observer_check {           /* at one check */
     struct assignment assignment; /* count 0: not from here */
     uint8_t duty;                 /* enum duty */
+    bool is_urgent;               /* See struct opinion. */
     bool is_known;                /* there is an opinion */
     uint8_t state, suspect, attempts, cause;
     uint8_t failing, failing_percent;

@@ -15,9 +15,9 @@ static void write_opinions(struct jsonw *w, const struct view *view, int32_t che
             continue;
         jsonw_object(w, NULL);
         jsonw_text(w, "controller", view->core->controllers[seat - 1].name);
-        jsonw_text(w, "state", o->is_known ? state_name((enum state)o->state) : NULL);
+        jsonw_text(w, "state", o->is_known ? state_name(vote_shown(o->state, o->is_urgent)) : NULL);
         if (o->is_known && o->attempts > 0) {
-            jsonw_text(w, "suspect", state_name((enum state)o->suspect));
+            jsonw_text(w, "suspect", state_name(vote_shown(o->suspect, o->is_urgent)));
             jsonw_int(w, "attempts", o->attempts);
         }
         if (o->failing_percent > 0)
@@ -54,7 +54,7 @@ static void write_census(struct jsonw *w, const struct census *census)
     jsonw_object(w, "census");
     jsonw_int(w, "seers", census->watchers);
     for (enum state s = STATE_OK; s <= STATE_CRITICAL; s++)
-        jsonw_int(w, state_name(s), census->newest[s]);
+        jsonw_int(w, state_name(s), census_shown(census, s));
     jsonw_int(w, "silent", census->silent);
     jsonw_int(w, "doubters", census->unconfirmed);
     jsonw_text(w, "text", text);

@@ -87,7 +87,7 @@ void metric_ephor_check_observers(struct page *page)
             &core_check_more(page->view->core, core_check(page->view->core, i))->census;
         uint32_t left = census->watchers;
         for (enum state s = STATE_OK; s <= STATE_UNKNOWN && census->watchers > 0; s++) {
-            uint32_t some = s == STATE_UNKNOWN ? left : census->newest[s];
+            uint32_t some = s == STATE_UNKNOWN ? left : census_shown(census, s);
             left -= some < left ? some : left;
             metrics_sample(page,
                            &(struct labels){{"check", "state"}, {check_id(page, i), state_name(s)}},

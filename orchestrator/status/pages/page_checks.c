@@ -33,7 +33,7 @@ static void put_answer(struct page *p, int32_t i)
 {
     const struct check *check = core_check(p->view->core, i);
     const struct check_more *more = core_check_more(p->view->core, check);
-    bool is_theirs = more->census.watchers > 0 && text_starts_with(more->text, "observers: ");
+    bool is_theirs = more->census.watchers > 0 && more->is_of_observers;
     char text[LINE_SIZE];
     struct observed result;
     if (!view_result(p->view, i, &result)) {
@@ -118,7 +118,7 @@ static void sight_cell(struct page *p, int32_t i, uint32_t seat)
 {
     const struct core *core = p->view->core;
     const struct opinion *o = core_opinion(core, core_check(core, i), seat);
-    enum state state = (enum state)(o->attempts > 0 ? o->suspect : o->state);
+    enum state state = vote_shown(o->attempts > 0 ? o->suspect : o->state, o->is_urgent);
     struct assignment assignment;
     page_cell(p);
     if (!core_runs_check(core, i, seat, &assignment)) {

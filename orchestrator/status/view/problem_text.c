@@ -55,8 +55,8 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
     struct observed result;
     text_copy(text, LINE_SIZE,
               logged[0] == '\0' ? _(state_name((enum state)check->verdict)) : logged);
-    if (diagnose_is_measured(logged) && view_result(view, i, &result) &&
-        result.state == check->verdict && diagnose_is_measured(result.output))
+    if (diagnose_is_measured(view->core, i) && view_result(view, i, &result) &&
+        result.state == check->verdict)
         text_format_words(text, LINE_SIZE, "%.*s", (int)strcspn(result.output, "\n"),
                           result.output);
     drop_state_word(text);

@@ -91,7 +91,7 @@ bool view_is_improving(const struct view *view, int32_t i)
     struct observed result;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(view->core, check, seat);
-        enum state newest = (enum state)(o->attempts > 0 ? o->suspect : o->state);
+        enum state newest = vote_shown(o->attempts > 0 ? o->suspect : o->state, o->is_urgent);
         if (o->is_known && newest != STATE_UNKNOWN && state_is_worse(verdict, newest))
             return true;
     }

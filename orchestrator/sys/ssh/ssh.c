@@ -65,6 +65,8 @@ static void fail(struct ssh *ssh, int err, const char *text)
     char copy[ERR_TEXT_SIZE];
     if (ssh->phase == SSH_CLOSED)
         return;
+    ssh->was_unanswered = err == ERR_TIMEOUT && ssh->phase <= SSH_CONNECTING &&
+                          address_search_is_resolved(ssh->search);
     ssh->phase = SSH_CLOSED;
     text_copy(copy, sizeof(copy),
               ssh->memory.is_full ? "it sends more than a session may keep" : text);
@@ -400,6 +402,11 @@ static void format_end(int fd, bool is_peer, char *text, size_t size)
     if (rc != 0 ||
         getnameinfo(address, length, text, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
         text[0] = '\0';
+}
+
+bool ssh_was_unanswered(const struct ssh *ssh)
+{
+    return ssh->was_unanswered;
 }
 
 void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)

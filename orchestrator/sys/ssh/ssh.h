@@ -63,6 +63,9 @@ bool ssh_uses_sudo(const struct ssh *ssh);
 /* The IP addresses of the node and of this machine, each in `size` bytes; "": not known. */
 void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size);
 
+/* Has the session ended because the host did not even accept or refuse the connection? */
+bool ssh_was_unanswered(const struct ssh *ssh);
+
 /* Close at once; channels get no callbacks any more and are gone. NULL is fine. */
 void ssh_free(struct ssh *ssh);
 

@@ -48,6 +48,7 @@ struct ssh {
     void *data;
     char host[256], user[64];
     uint16_t port;
+    bool was_unanswered;
     void *key;
     size_t key_size;
     char *known_hosts;
