@@ -43,6 +43,7 @@ struct job_more { /* what most jobs need only while they run */
     uint8_t resource, offender_size; /* of the text: see struct check_more */
     uint32_t asked_from_s; /* see struct result */
     uint32_t found_s;      /* PASSIVE: when the last result was found, by its sender's clock */
+    bool is_overtaken; /* During this run, the cluster has asked for a new result. */
     struct window window;
     uint8_t failure_cause; /* of the last failure in the window */
     char failure[FAILURE_SIZE];

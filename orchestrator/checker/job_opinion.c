@@ -128,7 +128,10 @@ static void report_doubt(struct jobs *jobs, struct job *job, const struct observ
 static void report_cause(struct jobs *jobs, struct job *job, const struct observation *o,
                          uint8_t cause_before)
 {
-    if (job->attempt > 0 || !job->is_known || job->cause == job->report.cause ||
+    /* An action may be waiting for this repetition (core/rules/evidence.h). */
+    bool is_awaited = job->is_outdated && job->state == STATE_CRITICAL && job->check->failover &&
+                      job->check->scope == EPHOR__SCOPE__MEMBER;
+    if (job->attempt > 0 || !job->is_known || (job->cause == job->report.cause && !is_awaited) ||
         (job->cause != cause_before && !job->is_outdated) || job->report.attempts > 0)
         return;
     keep_text(jobs, job, o);

@@ -26,6 +26,9 @@ static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__Verdi
     if (job_agrees(job)) {
         job_recall_text(jobs, job);
         job_report_opinion(jobs, job);
+    } else if (verdict->outdated && job->opinion == STATE_CRITICAL && job->more != NULL &&
+               job->more->run != NULL) {
+        job->more->is_overtaken = true;
     } else if (verdict->outdated && job->is_known && job->attempt == 0 && !job->is_dormant) {
         job->is_outdated = true;
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());

@@ -31,7 +31,10 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
         schedule_set_work(&jobs->schedule, &job->item, o->work_us);
     schedule_finish(&jobs->schedule, &job->item, now_mono_ms(),
                     job->attempt > 0 || job_doubts_items(job) || job_awaits_trend(jobs, job, o));
-    if (is_held)
+    bool is_repeated = job->more->is_overtaken && job->state == STATE_CRITICAL;
+    job->more->is_overtaken = false;
+    job->is_outdated |= is_repeated;
+    if (is_held || is_repeated)
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */
     job_tidy(job);

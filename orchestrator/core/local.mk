@@ -34,6 +34,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/replication/replication.c orchestrator/core/replication/replication.h \
 	orchestrator/core/replication/replication_health.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/replication/standbys.h \
+	orchestrator/core/rules/address_check.c orchestrator/core/rules/address_check.h \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/address_loss.h \
 	orchestrator/core/rules/better_member.c orchestrator/core/rules/better_member.h \
 	orchestrator/core/rules/budget.c orchestrator/core/rules/budget.h \
@@ -43,10 +44,14 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/decide.c orchestrator/core/rules/decide.h \
 	orchestrator/core/rules/decide_allowed.c \
 	orchestrator/core/rules/decide_member.c \
+	orchestrator/core/rules/decide_ties.c orchestrator/core/rules/decide_ties.h \
 	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
+	orchestrator/core/rules/evidence.c orchestrator/core/rules/evidence.h \
 	orchestrator/core/rules/explain.c \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
+	orchestrator/core/rules/shared_cause.c orchestrator/core/rules/shared_cause.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
+	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
@@ -59,6 +64,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/state/snapshot.c orchestrator/core/state/snapshot.h \
 	orchestrator/core/state/snapshot_visit.h \
 	orchestrator/core/state/snapshot_whole.c \
+	orchestrator/core/state/snapshot_restraint.c \
 	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
 	orchestrator/core/verdicts/check_news.c orchestrator/core/verdicts/check_news.h \
 	orchestrator/core/verdicts/controller_facts.c \
@@ -70,6 +76,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \
 	orchestrator/core/verdicts/partial.c orchestrator/core/verdicts/partial.h \
+	orchestrator/core/verdicts/probation.c orchestrator/core/verdicts/probation.h \
 	orchestrator/core/verdicts/survey.c orchestrator/core/verdicts/survey.h \
 	orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/tally.h \
 	orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/vantage.h \

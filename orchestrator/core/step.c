@@ -24,6 +24,8 @@
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -66,6 +68,7 @@ static void report_opinion(struct core *core, const struct opinion_change *chang
 {
     struct check *check = core_check(core, (int32_t)change->check);
     verdict_report(core, (int32_t)change->check, is_well(change) ? change->text : NULL, effects);
+    evidence_note_opinion(core, change);
     if (check->has_more && check->verdict == STATE_OK && is_well(change) && !check->asks_holder)
         check_clear_text(core_change_check(core, check));
 }
@@ -115,6 +118,8 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             opinion->is_urgent = change->is_urgent;
             partial_take_opinion(core, check, opinion, change);
         }
+        if (!change->is_renumbered && change->state <= STATE_WARNING && change->attempts == 0)
+            probation_note_pass(check);
         verdict_on_opinion(core, (int32_t)change->check, effects);
         check_news_note_items(core, change);
         if (!survey_is_elsewhere(check, opinion) &&

@@ -70,6 +70,7 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].cause = (enum cause)m->changes[i]->cause;
         changes[i].check = m->changes[i]->check;
         changes[i].state = (enum state)m->changes[i]->state;
+        changes[i].is_renumbered = false;
         changes[i].text = m->changes[i]->text;
         changes[i].items = (struct item_set){m->changes[i]->item_bits, m->changes[i]->item_count,
                                              m->changes[i]->first_item};

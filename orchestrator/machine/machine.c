@@ -99,9 +99,11 @@ static void renumber_opinions(const struct machine *machine, struct fact *fact,
     if (fact->kind != FACT_OPINIONS ||
         !machine_is_previous_policy(machine, fact->opinions.policy_index))
         return;
-    for (uint32_t i = 0; i < fact->opinions.count; i++)
+    for (uint32_t i = 0; i < fact->opinions.count; i++) {
         parts->changes[i].check =
             machine_renumber_check(machine, fact->opinions.policy_index, parts->changes[i].check);
+        parts->changes[i].is_renumbered = true;
+    }
     fact->opinions.policy_index = machine->policy_index;
 }
 

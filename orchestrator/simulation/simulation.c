@@ -55,11 +55,13 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
                                          .census = {core->policy_index, &census, 1}});
 }
 
+/* A start does not cure a check that has failed ever since it was changed. */
 static void report_list(struct simulation *p, int32_t first, enum state state, enum cause cause,
                         int64_t at_ms)
 {
     for (int32_t i = first; i != NONE; i = core_check(p->core, i)->next)
-        simulation_report(p, i, state, cause, at_ms);
+        if (state != STATE_OK || core_check_more(p->core, core_check(p->core, i))->changed_index == 0)
+            simulation_report(p, i, state, cause, at_ms);
 }
 
 void simulation_report_member(struct simulation *p, int32_t service, int32_t node, enum state state,
@@ -283,6 +285,17 @@ int64_t simulation_next_ms(const struct simulation *p)
     return next == NULL ? NEVER_MS : next->due_ms;
 }
 
+/* Rule 39 has these checks run again at once. */
+static void repeat_failures(struct simulation *p)
+{
+    for (uint32_t i = 0; i < p->forecast->count; i++) {
+        const struct forecast_wish *w = &p->forecast->wishes[i];
+        int32_t member = w->kind == FORECAST_FAIL ? dependency_member_on(p->core, w->service, w->node) : NONE;
+        if (member != NONE && core_member(p->core, member)->rule == RULE_STALE)
+            simulation_report_member(p, w->service, w->node, STATE_CRITICAL, p->core->at_ms);
+    }
+}
+
 void simulation_next(struct simulation *p)
 {
     struct simulated_order *next = next_order(p);
@@ -301,4 +314,5 @@ void simulation_next(struct simulation *p)
         return;
     if (p->forecast->restart_helps || !is_assumed(p, FORECAST_FAIL, next->service, next->node))
         simulation_report_member(p, next->service, next->node, STATE_OK, next->due_ms);
+    repeat_failures(p);
 }

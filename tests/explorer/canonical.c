@@ -82,6 +82,7 @@ static void more_form(struct service_more *more, const struct service *s, int64_
     int64_t span_ms = s->is_stop_failed ? STOP_AGAIN_MS << (FAILED_STOPS_MAX - 1) : STOP_AGAIN_MS;
     more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, span_ms, 0);
     budget_form(&more->moves, now_ms, settings->moves_window_ms);
+    budget_form(&more->lapses, now_ms, STRETCH_MS);
     more->after_order = rename_order(names, more->after_order);
     more->after_ms = more->after_order == 0 ? 0 : future(more->after_ms, now_ms);
     if (more->better != NONE)
@@ -119,6 +120,8 @@ static int64_t since_form(const struct core *core, const struct member *m, const
                           int64_t now_ms)
 {
     int64_t span_ms = s->is_spread ? service_settings(s)->hold_down_ms : 0;
+    if (s->is_needed && s->run == RUN_EVERYWHERE) /* rule 41 */
+        span_ms = RETURN_MS;
     if (m->verdict == STATE_CRITICAL && core_node_count(core) >= MANY_NODES_MIN)
         span_ms = MANY_WINDOW_MS + MANY_HOLD_MS;
     return past(m->since_ms, now_ms, span_ms, 0);
@@ -142,6 +145,8 @@ static void member_form(struct core *core, struct member *m, const struct servic
             more->tries = service_settings(s)->restart_tries;
         budget_form(&more->restarts, now_ms, service_settings(s)->restart_window_ms);
         budget_form(&more->falls, now_ms, service_settings(s)->flaps_window_ms);
+        more->stale_until_ms = more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
+        more->was_cut_off &= more->stale_until_ms != 0;
         if (more->unconfirmed_stop_ms != 0)
             more->unconfirmed_stop_ms =
                 more->unconfirmed_stop_ms <= now_ms ? 1 : future(more->unconfirmed_stop_ms, now_ms);

@@ -35,6 +35,13 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/rules/profile.c \
 	orchestrator/core/state/snapshot_whole.c orchestrator/core/rules/target_node.c orchestrator/core/addresses/foreign_address.c \
 	orchestrator/core/rules/sites.c \
+	orchestrator/core/rules/address_check.c \
+	orchestrator/core/rules/decide_ties.c \
+	orchestrator/core/rules/evidence.c \
+	orchestrator/core/rules/lapses.c \
+	orchestrator/core/rules/shared_cause.c \
+	orchestrator/core/verdicts/probation.c \
+	orchestrator/core/state/snapshot_restraint.c \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \
 	orchestrator/core/recovery/spread.c orchestrator/core/state/stale.c orchestrator/core/step.c \
 	orchestrator/diagnosis/outage.c \

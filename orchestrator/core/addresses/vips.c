@@ -13,6 +13,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/dependencies.h"
 
 #include <string.h>
 
@@ -29,12 +30,22 @@ static uint32_t plain_lease_ms(const struct core *core, const struct vip *vip, b
     return partners_bridge_election(core, vip) ? vip->partnered_lease_ms : vip->guarded_lease_ms;
 }
 
+/* Rules 15 and 44 have the same purpose, so they do not add up. */
+static uint8_t count_stretches(const struct core *core, const struct vip *vip)
+{
+    if (vip->service == NONE)
+        return vip->stretches;
+    const struct service *head = core_service(core, dependency_head(core, vip->service));
+    uint8_t stretches = core_service_more(core, head)->stretches;
+    return stretches > vip->stretches ? stretches : vip->stretches;
+}
+
 static uint32_t lease_for(const struct core *core, const struct vip *vip, bool guards)
 {
     if (vip->is_kept)
         return 0;
     uint32_t lease_ms = plain_lease_ms(core, vip, guards);
-    for (uint8_t i = 0; i < vip->stretches && lease_ms <= LEASE_MAX_MS / 2; i++)
+    for (uint8_t i = 0; i < count_stretches(core, vip) && lease_ms <= LEASE_MAX_MS / 2; i++)
         lease_ms *= 2;
     uint32_t stop_ms = controllers_stop_lease_ms(core);
     return stop_ms > lease_ms ? stop_ms : lease_ms;

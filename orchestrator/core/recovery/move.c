@@ -19,7 +19,7 @@
 #include "orchestrator/core/recovery/move_state.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
@@ -175,18 +175,6 @@ static void begin_clear(struct core *core, int32_t service, struct effects *effe
                   dependency_clear_ms(core, service));
 }
 
-static void spend(struct core *core, struct service *s, enum rule cause)
-{
-    bool is_failure = cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED || cause == RULE_BETTER_MEMBER;
-    bool is_gone = core->rules >= RULES_SAFE && cause == RULE_OUT_OF_REACH;
-    if ((is_failure && !is_gone) || cause == RULE_FAILBACK)
-        budget_spend(&core_change_service(core, s)->moves, core->at_ms);
-    if (cause == RULE_BETTER_MEMBER)
-        better_member_note_left(core, s->from);
-    if (is_failure && s->target != s->from)
-        budget_leave(core, core_member(core, s->from)->node);
-}
-
 /* Rule 28: it is taken to have been done, so that what comes next can be told, too. */
 static void observe(struct core *core, int32_t service)
 {
@@ -214,9 +202,9 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
     s->order = core->index;
     core->moves += s->from != NONE && target != NONE;
     if (s->from != NONE && target != NONE &&
-        (core->rules < RULES_SAFE || cause == RULE_MOVE || cause == RULE_BETTER_MEMBER || cause == RULE_DENIED))
+        (core->rules < RULES_SAFE || cause == RULE_MOVE || move_limits_is_trial(cause) || cause == RULE_DENIED))
         move_date(core, s);
-    spend(core, s, cause);
+    move_limits_spend(core, service);
     look_around(core, target);
     if (target == s->from)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),

@@ -23,6 +23,10 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/address_check.h"
 
 #include <string.h>
 
@@ -93,7 +97,7 @@ static void report_hold(const struct service *s, const struct decision *d, struc
         return;
     bool is_planned = d->rule == RULE_FAILBACK_MANUAL || d->rule == RULE_ORDERED ||
                       d->rule == RULE_SPREAD || d->rule == RULE_REBALANCE ||
-                      d->rule == RULE_SITE_RETURN;
+                      d->rule == RULE_SITE_RETURN || d->rule == RULE_STALE;
     journal_add(effects, is_planned ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD, service_name(s),
                 "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
 }
@@ -206,6 +210,7 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     const struct service *s = core_service(core, service);
     int limit = TRANSITIONS_MAX + (s->is_spread ? 4 * core_vip_count(core) : 0);
     bool moved = false;
+    shared_cause_review(core, s);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         for (int n = 0; restart_advance(core, i, effects); n++) {
             PRE(n < TRANSITIONS_MAX);
@@ -230,11 +235,19 @@ static enum state watch_empty(const struct core *core, struct service *s)
     return STATE_UNKNOWN;
 }
 
+static void wake_by(struct service *s, int64_t at_ms)
+{
+    if (at_ms < s->wake_ms)
+        s->wake_ms = at_ms;
+}
+
 /* Returns whether anything moved. */
 static bool settle_service(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
     bool moved = false;
+    int64_t lapses_ms = lapses_review(core, s, effects);
+    address_check_review(core, s);
     for (int n = 0; settle_once(core, service, effects); n++) {
         PRE(n < TRANSITIONS_MAX);
         moved = true;
@@ -244,12 +257,12 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     /* What the last decision waited for ended when the move began. */
     if (core->rules >= RULES_TRUTHFUL && s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING)
         s->wake_ms = NEVER_MS;
-    int64_t seen_ms = vip_visibility_report(core, service, effects);
-    if (seen_ms < s->wake_ms)
-        s->wake_ms = seen_ms;
-    int64_t writes_ms = replication_watch(core, service);
-    if (writes_ms < s->wake_ms)
-        s->wake_ms = writes_ms;
+    if (effects != NULL)
+        evidence_ask(core, s, effects);
+    wake_by(s, lapses_ms);
+    wake_by(s, shared_cause_next_ms(core, s));
+    wake_by(s, vip_visibility_report(core, service, effects));
+    wake_by(s, replication_watch(core, service));
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         int64_t expiry_ms = vip_expiry_ms(core, core_vip(core, i));
         if (expiry_ms > core->at_ms && expiry_ms < s->wake_ms)
@@ -260,12 +273,12 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     if (state != s->verdict) {
         if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;
+        if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL)
+            stale_dependents(core, service);
         s->verdict = (uint8_t)state;
         s->state_since_ms = core->at_ms;
     }
-    int64_t site_ms = site_watch(core, s);
-    if (site_ms < s->wake_ms)
-        s->wake_ms = site_ms;
+    wake_by(s, site_watch(core, s));
     return moved;
 }
 

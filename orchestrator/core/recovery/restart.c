@@ -61,6 +61,18 @@ static bool is_verdict_from_before(const struct core *core, const struct member 
            m->since_ms < m->wake_ms - grace_ms;
 }
 
+/* The service itself reports what holds its active member. */
+static void report_hold(const struct core *core, int32_t member, const struct decision *d,
+                        struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    char name[ID_SIZE];
+    if (d->rule != m->rule && decide_doubts_failure(d->rule) &&
+        core_service(core, m->service)->active != member)
+        journal_add(effects, SEVERITY_INFO, EVENT_HOLD, journal_member(core, member, name),
+                    "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+}
+
 bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -77,6 +89,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
         if (works && core_member_more(core, m)->tries > 0)
             core_change_member(core, m)->tries = 0;
         decide_member(core, member, NULL, &d);
+        report_hold(core, member, &d, effects);
         m->rule = (uint8_t)d.rule;
         m->wake_ms = d.wake_ms < stop_ms ? d.wake_ms : stop_ms;
         if (d.acts)

@@ -13,6 +13,10 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/address_check.h"
+#include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/verdicts/probation.h"
 
 /* ---------------------------------------------------------------- how many work */
 
@@ -77,6 +81,8 @@ static int32_t lightest(const struct core *core, int32_t service, int32_t vip, i
             is_better = better_member_penalty(core, i) < better_member_penalty(core, best);
         if (b != NULL && is_ready != fit_is_ready(core, best))
             is_better = is_ready;
+        if (b != NULL && fit_is_unmeasured(core, i) != fit_is_unmeasured(core, best))
+            is_better = fit_is_unmeasured(core, best);
         if (!is_better)
             continue;
         best = i;
@@ -118,13 +124,15 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
             return RULE_OUT_OF_REACH;
         rule_wake(d, node->reach_since_ms + patience_ms);
     }
+    if (address_check_find_target(core, vip, d, why) != NONE)
+        return RULE_ADDRESS_CHECK;
     if (m->verdict != STATE_CRITICAL)
         return better_member_find(core, member, NULL, why) == NONE ? RULE_NONE : RULE_BETTER_MEMBER;
     struct decision restart;
     decide_member(core, member, NULL, &restart);
     rule_wake(d, restart.wake_ms);
     verdict_explain_member(core, member, why);
-    return m->step != STEP_IDLE || restart.acts ? RULE_NONE : RULE_MOVE;
+    return m->step != STEP_IDLE || restart.acts || decide_doubts_failure(restart.rule) ? RULE_NONE : RULE_MOVE;
 }
 
 /* Members that are fit, or would be without maintenance of this node. */
@@ -357,7 +365,7 @@ static void next(const struct core *core, int32_t service, struct rule_trace *tr
         *d = held;
         return;
     }
-    if (!next_rebalance(core, service, trace, d, turn))
+    if (!next_rebalance(core, service, trace, d, turn) && !address_check_holds(core, s, trace, d) && !probation_holds(core, s, trace, d))
         rule_decide(d, trace, RULE_HEALTHY, "%u of %d members work",
                     dependency_count_working(core, s), s->member_count);
 }
@@ -431,7 +439,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
                       struct turn turn, struct effects *effects)
 {
     struct vip *vip = core_vip(core, turn.vip);
-    bool is_failure = d->rule == RULE_MOVE || d->rule == RULE_BETTER_MEMBER || d->rule == RULE_OUT_OF_REACH;
+    bool is_failure = d->rule == RULE_MOVE || move_limits_is_trial(d->rule) || d->rule == RULE_OUT_OF_REACH;
     if (turn.target != NONE) {
         vip_grant(core, vip, core_member(core, turn.target)->node, effects);
         return;
@@ -445,8 +453,11 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
         budget_leave(core, vip->holder);
     if (is_failure && !is_gone)
         vip->moved_ms = core->at_ms;
-    if (d->rule == RULE_BETTER_MEMBER)
+    if (move_limits_is_trial(d->rule))
         better_member_note_left(core, dependency_member_on(core, vip->service, vip->holder));
+    if (is_gone)
+        lapses_note_move(core, dependency_member_on(core, vip->service, vip->holder));
+    vip->has_moved_for_check |= d->rule == RULE_ADDRESS_CHECK;
     core->moves++;
     move_date(core, s);
     vip_release(core, vip, effects);

@@ -17,10 +17,12 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
-#include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/decide_ties.h"
+#include "orchestrator/core/rules/address_check.h"
+#include "orchestrator/core/verdicts/probation.h"
 
 #include <string.h>
 
@@ -43,13 +45,17 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);
 }
 
-static void settle_move(const struct core *core, struct rule_trace *trace, struct decision *d,
+void decide_move(const struct core *core, struct rule_trace *trace, struct decision *d,
                         enum rule rule, int32_t target, const char *why)
 {
     if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
         !site_allows_move(core, target, rule, trace, d))
         return;
-    rule_decide(d, trace, rule, "to %s: %s", core_node_of(core, target)->name, why);
+    const char *name = core_node_of(core, target)->name;
+    if (core->rules >= RULES_HEALTH && fit_is_unmeasured(core, target))
+        rule_decide(d, trace, rule, "to %s, although its state is unknown (rule %d): %s", name, RULE_LAST_RESORT, why);
+    else
+        rule_decide(d, trace, rule, "to %s: %s", name, why);
     d->acts = true;
     d->target = target;
 }
@@ -68,7 +74,7 @@ static const char *what_goes_on(const struct core *core, int32_t service)
 }
 
 /* Rules 16 and 31 before anything is begun. */
-static bool can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
+bool decide_can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
                       struct decision *d)
 {
     const struct service *s = core_service(core, service);
@@ -82,118 +88,6 @@ static bool can_leave(const struct core *core, int32_t service, struct rule_trac
         rule_pass(trace, RULE_HIDDEN,
                   "%s may be healthy behind %s, which is down; waiting for that",
                   core_node(core, i)->name, core_node(core, common_cause_node(core, i))->name);
-    return true;
-}
-
-/* ---------------------------------------------------------------- rules 26 and 27: ties */
-
-/* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
-static bool is_going(const struct service *other)
-{
-    bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE;
-    return is_gone || other->phase == PHASE_CLEARING;
-}
-
-static bool has_to_stop(const struct core *core, int32_t service)
-{
-    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (is_going(core_service(core, i)))
-            return true;
-    return false;
-}
-
-/* An active service that requires another one is stopped before that is moved, or when that is
- * active nowhere. One that is not active waits for those before it. */
-static bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
-                         struct decision *d)
-{
-    const struct service *s = core_service(core, service);
-    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
-        const struct service *other = core_service(core, i);
-        bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
-        if (s->active == NONE && !dependency_is_up(core, i)) {
-            rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
-                        other->active == NONE ? _("has no active member") : _("does not work yet"));
-            return true;
-        }
-        if (s->active == NONE || !is_going(other))
-            continue;
-        if (!is_moved && !decide_is_automatic(core, service, trace, d))
-            return true;
-        rule_decide(d, trace, RULE_ORDERED, "stopped: it requires %s, which %s",
-                    service_name(other), is_moved ? _("is moved") : _("has no active member"));
-        d->acts = true;
-        return true;
-    }
-    for (int32_t i = NONE;
-         s->active == NONE && (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;) {
-        const struct service *other = core_service(core, i);
-        if (other->phase == PHASE_STEADY &&
-            (other->active != NONE || fit_best(core, i, NONE) == NONE))
-            continue;
-        rule_decide(d, trace, RULE_ORDERED, "%s is started first", service_name(other));
-        return true;
-    }
-    return false;
-}
-
-/* Where its head is. What an operator did with the head goes for it, too. */
-static bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace,
-                          struct decision *d)
-{
-    int32_t head = dependency_head(core, service);
-    const struct service *s = core_service(core, service), *h = core_service(core, head);
-    char reason[TEXT_SIZE], text[LINE_SIZE];
-    if (head == service)
-        return false;
-    if (h->phase != PHASE_STEADY || h->active == NONE) {
-        rule_decide(d, trace, RULE_TOGETHER, "it follows %s, which %s", service_name(h),
-                    h->phase == PHASE_STEADY ? _("has no active member") : _("is being moved"));
-        return true;
-    }
-    int32_t there = dependency_member_on(core, service, core_member(core, h->active)->node);
-    if (there != NONE && there == s->active) {
-        rule_pass(trace, RULE_TOGETHER, "it is where %s is", service_name(h));
-        return false;
-    }
-    if (h->cause != RULE_OPERATOR && !decide_is_automatic(core, service, trace, d))
-        return true;
-    text_copy(reason, sizeof(reason), _("it has no member there"));
-    if (there == NONE || !core_is_fit(core, there, reason)) {
-        rule_decide(d, trace, RULE_NO_CANDIDATE,
-                    "%s is on %s, where this service is not fit, because %s", service_name(h),
-                    core_node_of(core, h->active)->name, reason);
-        return true;
-    }
-    text_format(text, sizeof(text), _("%s is there"), service_name(h));
-    if (s->active == NONE || can_leave(core, service, trace, d))
-        settle_move(core, trace, d, RULE_TOGETHER, there, text);
-    return true;
-}
-
-/* One on the same node from which this one is to be apart, since a new policy says so; NONE. */
-static int32_t in_its_way(const struct core *core, int32_t service)
-{
-    int32_t node = core_member(core, core_service(core, service)->active)->node;
-    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_APART, i)) != NONE;)
-        if (core_service(core, i)->phase == PHASE_STEADY && dependency_is_on(core, i, node))
-            return i;
-    return NONE;
-}
-
-static bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace,
-                        struct decision *d)
-{
-    int32_t other = dependency_head(core, service) == service ? in_its_way(core, service) : NONE;
-    int32_t best =
-        other == NONE ? NONE : fit_best(core, service, core_service(core, service)->active);
-    char text[LINE_SIZE];
-    if (best == NONE)
-        return false;
-    text_format(text, sizeof(text), _("%s is active on this node, and both must be apart"),
-                service_name(core_service(core, other)));
-    if (can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
-        settle_move(core, trace, d, RULE_TOGETHER, best, text);
     return true;
 }
 
@@ -220,7 +114,7 @@ static bool may_move_as_planned(const struct core *core, int32_t service, int32_
                                 struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
-    if (!can_leave(core, service, trace, d) || !decide_is_automatic(core, service, trace, d))
+    if (!decide_can_leave(core, service, trace, d) || !decide_is_automatic(core, service, trace, d))
         return false;
     if (core->rules < RULES_MANY_ADDRESSES)
         return true;
@@ -255,7 +149,7 @@ static void decide_place(const struct core *core, int32_t service, struct rule_t
     }
     rule_pass(trace, RULE_WAITING, "all members have been checked");
     if (may_replace(core, service, trace, d) && has_turn(core, s, best, trace, d))
-        settle_move(core, trace, d, RULE_PLACE, best, _("the best fit member"));
+        decide_move(core, trace, d, RULE_PLACE, best, _("the best fit member"));
 }
 
 bool decide_is_stuck(const struct core *core, int32_t service)
@@ -309,14 +203,14 @@ static void decide_failover(const struct core *core, int32_t service, enum rule 
         return;
     }
     rule_pass(trace, RULE_NO_CANDIDATE, "%s is fit", core_node_of(core, best)->name);
-    if (!can_leave(core, service, trace, d))
+    if (!decide_can_leave(core, service, trace, d))
         return;
     if ((best != s->active && !target_node_has_answered(core, best, node, trace, d)) ||
         (!is_gone && move_limits_slow_down(core, s, trace, d)) ||
         !has_turn(core, s, best, trace, d))
         return;
     if (best == s->active || is_gone || decide_may_leave(core, node, trace, d))
-        settle_move(core, trace, d, rule, best, why);
+        decide_move(core, trace, d, rule, best, why);
 }
 
 /* Rules 7, 13, 14: the active member works; is there a better one? */
@@ -326,6 +220,9 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     const struct service *s = core_service(core, service);
     const struct service_more *more = core_service_more(core, s);
     char wait[32];
+    if ((more->better == NONE || !s->failback_auto) &&
+        (address_check_holds(core, s, trace, d) || probation_holds(core, s, trace, d)))
+        return;
     if (more->better == NONE) {
         rule_decide(d, trace, RULE_HEALTHY, "%s is %s", core_node_of(core, s->active)->name,
                     _(state_name(core_member(core, s->active)->verdict)));
@@ -352,7 +249,7 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
     if (move_limits_has_none_left(core, s, trace, d))
         return;
     if (may_move_as_planned(core, service, more->better, trace, d))
-        settle_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
+        decide_move(core, trace, d, RULE_FAILBACK, more->better, _("it was fit for long enough"));
 }
 
 /* Rule 37: an operator has ended the drain of the site that it had to leave. */
@@ -368,7 +265,7 @@ static bool decide_return(const struct core *core, int32_t service, struct rule_
         rule_decide(d, trace, RULE_SITE_RETURN,
                     "it returns to site %s when a member there is ready", site_name(core, site));
     else if (may_move_as_planned(core, service, best, trace, d))
-        settle_move(core, trace, d, RULE_SITE_RETURN, best, _("the drain of its site has ended"));
+        decide_move(core, trace, d, RULE_SITE_RETURN, best, _("the drain of its site has ended"));
     return true;
 }
 
@@ -378,13 +275,16 @@ static bool decide_better(const struct core *core, int32_t service, struct rule_
 {
     const struct service *s = core_service(core, service);
     char why[LINE_SIZE];
-    int32_t best = better_member_find(core, s->active, trace, why);
+    int32_t best = address_check_find_for_group(core, service, d, why);
+    enum rule rule = best == NONE ? RULE_BETTER_MEMBER : RULE_ADDRESS_CHECK;
+    if (best == NONE)
+        best = better_member_find(core, s->active, trace, why);
     if (best == NONE || dependency_head(core, service) != service)
         return false;
     if (!move_limits_slow_down(core, s, trace, d) &&
         may_move_as_planned(core, service, best, trace, d) &&
         decide_may_leave(core, core_member(core, s->active)->node, trace, d))
-        settle_move(core, trace, d, RULE_BETTER_MEMBER, best, why);
+        decide_move(core, trace, d, rule, best, why);
     return true;
 }
 
@@ -397,17 +297,7 @@ static void decide_drain(const struct core *core, int32_t service, struct rule_t
     if (best == NONE)
         settle_no_candidate(core, service, s->active, trace, d);
     else if (may_move_as_planned(core, service, best, trace, d))
-        settle_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
-}
-
-/* Is it where the one is that it belongs together with, as far as that is anywhere? */
-static bool is_with_head(const struct core *core, int32_t service)
-{
-    int32_t head = dependency_head(core, service);
-    const struct service *h = core_service(core, head);
-    return h->phase != PHASE_STEADY || h->active == NONE ||
-           core_member(core, h->active)->node ==
-               core_member(core, core_service(core, service)->active)->node;
+        decide_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
 }
 
 /* Rule 16 ends on evidence: the member works where it is and belongs there, or its node can be
@@ -427,8 +317,7 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
     bool works = active->verdict == STATE_OK || active->verdict == STATE_WARNING;
     bool belongs = !node->in_maintenance &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
-                   !has_to_stop(core, service) && is_with_head(core, service) &&
-                   in_its_way(core, service) == NONE;
+                   decide_ties_are_met(core, service);
     bool can_be_off = node->reach == REACH_DOWN && fence_can(core, active->node);
     if ((works && belongs) || node->fence == FENCE_DONE || can_be_off)
         return false;

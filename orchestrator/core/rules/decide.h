@@ -35,11 +35,25 @@ bool decide_is_automatic(const struct core *core, int32_t service, struct rule_t
 bool decide_is_held(const struct core *core, int32_t node, int32_t service,
                     struct rule_trace *trace, struct decision *decision);
 
-/* Is it a rule that holds everything, and not this service alone? */
+/* Could this member be restarted, as far as its node and its limits are concerned? */
+bool decide_can_restart(const struct core *core, int32_t member);
+
+/* Does this rule doubt that the member itself is to blame for its failure? */
+bool decide_doubts_failure(enum rule rule);
+
+/* Does this rule hold the move of a failed member as well as its restart? */
 bool decide_is_general(enum rule rule);
 
 /* May this node be left because something failed there? Otherwise settles it by rule 29. */
 bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *trace,
                       struct decision *decision);
+
+/* Can the service end on its active node? Otherwise this settles it by rule 16, 23 or 31. */
+bool decide_can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
+                      struct decision *decision);
+
+/* Decides on this move, unless the rules about data or sites change or forbid it. */
+void decide_move(const struct core *core, struct rule_trace *trace, struct decision *decision,
+                 enum rule rule, int32_t target, const char *why);
 
 #endif

@@ -11,12 +11,19 @@
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/shared_cause.h"
+
+bool decide_doubts_failure(enum rule rule)
+{
+    return rule == RULE_STALE || rule == RULE_ALIKE || rule == RULE_DEPENDENCY;
+}
 
 bool decide_is_general(enum rule rule)
 {
     return rule == RULE_PAUSED || rule == RULE_NOT_CALM || rule == RULE_NOT_GATHERED ||
            rule == RULE_MANY_AT_ONCE || rule == RULE_FROZEN || rule == RULE_WAITING ||
-           rule == RULE_BUSY;
+           rule == RULE_BUSY || decide_doubts_failure(rule);
 }
 
 bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *trace,
@@ -121,6 +128,13 @@ static const char *restart_obstacle(const struct core *core, int32_t member, str
     return NULL;
 }
 
+bool decide_can_restart(const struct core *core, int32_t member)
+{
+    struct decision unused = {.wake_ms = NEVER_MS};
+    char text[LINE_SIZE];
+    return restart_obstacle(core, member, &unused, text) == NULL;
+}
+
 /* What the checkers said of the policy before may be on its way, and is not taken any more: they
  * say it again. */
 static bool is_outdated(const struct core *core, const struct member *m, struct rule_trace *trace,
@@ -158,6 +172,9 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     if (!decide_is_automatic(core, m->service, trace, d) || is_outdated(core, m, trace, d))
         return;
     const char *obstacle = restart_obstacle(core, member, d, text);
+    bool may_act = obstacle == NULL || core_is_active(core, member);
+    if (may_act && (shared_cause_holds(core, member, trace, d) || evidence_holds(core, member, trace, d)))
+        return;
     if (obstacle != NULL) {
         rule_pass(trace, RULE_RESTART_FIRST, "%s is not restarted: %s",
                   core_node_of(core, member)->name, obstacle);

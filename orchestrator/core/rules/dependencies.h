@@ -3,8 +3,8 @@
  *   apart     never active on one node
  *   requires  started when the other works, stopped before it is moved
  *   after     started after the other, if both are to be started
- *   hangs on  nobody is told of it while the other is down; nothing here asks for that
- * What acts has no ties with what is only observed (rule 28).
+ *   inhibited neither notified nor restarted while the other is down
+ * What acts has no other ties with what is only observed (rule 28).
  * Questions only; what follows from the answers is decided in decide.c and fit.c. */
 #ifndef CORE_RULES_DEPENDENCIES_H
 #define CORE_RULES_DEPENDENCIES_H
@@ -48,5 +48,11 @@ bool dependency_is_cleared(const struct core *core, int32_t service);
 
 /* How long those that require it may take to stop; 0: none is active. */
 int64_t dependency_clear_ms(const struct core *core, int32_t service);
+
+/* Rule 41: does a failure at the other end of this tie hold back actions on the service? */
+bool dependency_holds_actions(const struct core *core, int32_t service, struct tie tie);
+
+/* Returns such a service that is down and that this member needs, or NONE. */
+int32_t dependency_find_failed(const struct core *core, int32_t member);
 
 #endif

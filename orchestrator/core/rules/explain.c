@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/lapses.h"
 
 static void add_regrant(const struct core *core, int32_t vip, struct rule_trace *trace)
 {
@@ -31,6 +32,20 @@ static void explain_vips(const struct core *core, int32_t service, struct rule_t
     }
 }
 
+/* The decision about the service covers only its active member. One of the others is an example. */
+static void explain_restraint(const struct core *core, const struct service *s, struct rule_trace *trace)
+{
+    char text[LINE_SIZE];
+    struct decision d = {.rule = RULE_NONE};
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && !decide_doubts_failure(d.rule); i++)
+        if (i != s->active)
+            decide_member(core, i, NULL, &d);
+    if (decide_doubts_failure(d.rule) && d.rule != s->rule)
+        rule_add(trace, d.rule, false, d.text);
+    if (lapses_problem(core, s, text) != NULL)
+        rule_add(trace, RULE_LAPSES, false, text);
+}
+
 uint32_t core_explain(const struct core *core, int32_t service,
                       struct explanation explanations[EXPLANATIONS_MAX])
 {
@@ -38,6 +53,7 @@ uint32_t core_explain(const struct core *core, int32_t service,
     struct decision decision;
     decide_service(core, service, &trace, &decision);
     explain_vips(core, service, &trace);
+    explain_restraint(core, core_service(core, service), &trace);
     replication_explain(core, service, &trace);
     return trace.count;
 }

@@ -14,6 +14,8 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/addresses/vips.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -102,6 +104,51 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
                   node->name);
 }
 
+bool fit_is_unmeasured(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return m->verdict == STATE_UNKNOWN && core_service(core, m->service)->run == RUN_EVERYWHERE;
+}
+
+static bool is_node_dead(const struct node *node)
+{
+    return node->fence == FENCE_DONE ||
+           (node->reach == REACH_DOWN && node->verdict == STATE_CRITICAL);
+}
+
+/* An unreachable node may go on serving with an address that it keeps. */
+static bool has_lost_holder(const struct core *core, const struct vip *vip)
+{
+    if (vip->holder == NONE)
+        return vip->is_proven && !site_vip_is_unused(core, vip);
+    const struct node *node = core_node(core, vip->holder);
+    int32_t member = dependency_member_on(core, vip->service, vip->holder);
+    return is_node_dead(node) ||
+           (node->reach == REACH_DOWN &&
+            (vip_patience_ms(core, vip) != NEVER_MS ||
+             (member != NONE && core_member(core, member)->verdict == STATE_CRITICAL)));
+}
+
+static bool lacks_holder(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (has_lost_holder(core, core_vip(core, i)))
+            return true;
+    return s->vips == NONE && s->active != NONE &&
+           core_node_of(core, s->active)->reach == REACH_DOWN;
+}
+
+/* Rule 43: an address on a member that may not work is no worse than none, but a promotion is. */
+static bool is_last_resort(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    bool has_data = s->can_promote || s->can_demote || replication_of(core, m->service) != NULL;
+    bool moves_addresses = s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
+    return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
+           !has_data && moves_addresses && lacks_holder(core, s);
+}
+
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
@@ -109,7 +156,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     char text[TEXT_SIZE];
     if (!can_begin(core, member, reason))
         return false;
-    if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN))
+    if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) || is_last_resort(core, member))
         return true;
     return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }
@@ -201,6 +248,14 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
     return reason[0] == '\0' && !replication_is_behind(core, member, reason);
 }
 
+/* The checks of a stopped standby fail in any case. */
+static bool is_doubtful(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return core->rules >= RULES_HEALTH && core_service(core, m->service)->run == RUN_EVERYWHERE &&
+           (m->verdict == STATE_UNKNOWN || probation_find_failing(core, m->checks) != NONE);
+}
+
 bool fit_is_ready(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
@@ -210,7 +265,7 @@ bool fit_is_ready(const struct core *core, int32_t member)
         if (own != NONE && !core_is_ready(core, own, reason))
             return false;
     }
-    return core_is_ready(core, member, reason) &&
+    return core_is_ready(core, member, reason) && !is_doubtful(core, member) &&
            core_member_more(core, m)->avoid_until_ms <= core->at_ms;
 }
 
@@ -219,6 +274,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
     const struct member *x = core_member(core, a), *y = core_member(core, b);
     if (runs_here(core, a) != runs_here(core, b))
         return runs_here(core, a);
+    if (fit_is_unmeasured(core, a) != fit_is_unmeasured(core, b))
+        return fit_is_unmeasured(core, b);
     if (fit_is_ready(core, a) != fit_is_ready(core, b))
         return fit_is_ready(core, a);
     bool is_near = core_node(core, x->node)->site == site;

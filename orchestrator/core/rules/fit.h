@@ -8,6 +8,9 @@
  * could not take over, or that could not a moment ago, comes after all others. */
 bool fit_is_ready(const struct core *core, int32_t member);
 
+/* Should its checks say whether it works, but do not? It is then fit only by rule 43. */
+bool fit_is_unmeasured(const struct core *core, int32_t member);
+
 /* Could what is down on its active member begin there once more? Like core_is_fit, but for what its
  * own checks say. */
 bool fit_is_again(const struct core *core, int32_t member);

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -220,6 +221,8 @@ static void switch_maintenance(struct core *core, int32_t i, const struct fact *
     bool on = f->request.verb == VERB_MAINTENANCE_ON;
     node->is_drained_with_site = false;
     node->in_maintenance = on;
+    if (!on)
+        evidence_expire_node(core, i, false);
     core->is_many_stale = true;
     stale_node(core, i);
     node->maintenance_since_ms = core->at_ms;
@@ -328,6 +331,7 @@ void pause_end_expired(struct core *core, struct effects *effects)
             core->at_ms < node->maintenance_until_ms)
             continue;
         node->in_maintenance = false;
+        evidence_expire_node(core, i, false);
         core->is_many_stale = true;
         node->maintenance_until_ms = 0;
         stale_node(core, i);

@@ -5,6 +5,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/core/rules/move_limits.h"
 
 #include <string.h>
 
@@ -69,7 +70,7 @@ static bool is_drained(const struct core *core, const struct service *s, uint8_t
 static bool is_restrained(enum rule cause)
 {
     return cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED ||
-           cause == RULE_PLACE || cause == RULE_FAILBACK || cause == RULE_BETTER_MEMBER;
+           cause == RULE_PLACE || cause == RULE_FAILBACK || move_limits_is_trial(cause);
 }
 
 /* As with rule 10, the budget never keeps a service on a node that is gone, or without a node. */

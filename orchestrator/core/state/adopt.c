@@ -17,6 +17,7 @@
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/verdicts/probation.h"
 
 #include <string.h>
 
@@ -116,17 +117,8 @@ static void carry_holders(struct core *fresh, struct check *to, const struct cor
     }
 }
 
-static void carry_checks(struct core *fresh, const struct core *old)
+static void carry_check(struct core *fresh, struct check *to, const struct core *old, const struct check *from, bool is_changed)
 {
-    for (int32_t i = 0; i < core_check_count(fresh); i++) {
-        struct check *to = core_check(fresh, i);
-        const char *id = core_check_id(fresh, to);
-        bool is_in_place =
-            i < core_check_count(old) && strcmp(core_check_id(old, core_check(old, i)), id) == 0;
-        int32_t o = is_in_place ? i : core_find_check(old, id);
-        if (o == NONE)
-            continue;
-        const struct check *from = core_check(old, o);
         to->state = from->state;
         to->said = 0; /* These two are set when the other arrays are written. */
         to->has_more = to->is_quiet = false;
@@ -137,10 +129,32 @@ static void carry_checks(struct core *fresh, const struct core *old)
         if (from->has_more) {
             struct check_more *more = core_change_check(fresh, to);
             *more = *core_check_more(old, from);
-            if (to->auto_observers != from->auto_observers ||
+            if (is_changed)
+ more->changed_index = 0;
+            if (to->auto_observers != from->auto_observers || (is_changed && to->auto_observers) ||
                 (to->observers == 0 && !to->auto_observers))
                 more->census = (struct census){0};
         }
+}
+
+static void carry_checks(struct core *fresh, const struct core *old)
+{
+    for (int32_t i = 0; i < core_check_count(fresh); i++) {
+        struct check *to = core_check(fresh, i);
+        const char *id = core_check_id(fresh, to);
+        bool is_in_place =
+            i < core_check_count(old) && strcmp(core_check_id(old, core_check(old, i)), id) == 0;
+        int32_t o = is_in_place ? i : core_find_check(old, id);
+        const struct check *from = o == NONE ? NULL : core_check(old, o);
+        bool is_changed = to->probation == PROBATION_CHANGED;
+        enum probation probation = probation_at_adoption(fresh, to, old, from);
+        is_changed &= probation != PROBATION_NONE;
+        /* The failure of a wrong check must not count once the corrected one has passed elsewhere. */
+        if (from != NULL && is_changed && !check_has_power(from) && check_vote(from) == STATE_CRITICAL)
+            to->told = from->told;
+        else if (from != NULL)
+            carry_check(fresh, to, old, from, is_changed);
+        to->probation = probation & 3U;
     }
 }
 

@@ -18,17 +18,6 @@ enum {
     VERSION_HEALTH = 11
 }; /* by the rules that are followed */
 
-static void visit_budget(struct visit *v, struct budget *budget)
-{
-    visit_u32(v, &budget->count);
-    if (budget->count > BUDGET_MAX) {
-        v->failed = true;
-        return;
-    }
-    for (uint32_t i = 0; i < budget->count; i++)
-        visit_time(v, &budget->at_ms[i]);
-}
-
 /* Nodes that were left, newest first; NONE ends the list. */
 static void visit_left(struct visit *v, struct core *core)
 {
@@ -526,6 +515,8 @@ static void visit_core(struct visit *v, struct core *core)
         visit_service(v, core, core_service(core, i));
     for (uint32_t i = 0; i < core->shape.replications; i++)
         visit_replication(v, core, replication_at(core, i));
+    if (v->version >= VERSION_HEALTH)
+        *v = snapshot_visit_restraint(*v, core);
 }
 
 /* Counting and writing only read the state, so that const may be cast away for them. */

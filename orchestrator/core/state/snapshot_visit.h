@@ -147,4 +147,18 @@ static inline void visit_text(struct visit *v, char *text, size_t text_size)
     }
 }
 
+static inline void visit_budget(struct visit *v, struct budget *budget)
+{
+    visit_u32(v, &budget->count);
+    if (budget->count > BUDGET_MAX) {
+        v->failed = true;
+        return;
+    }
+    for (uint32_t i = 0; i < budget->count; i++)
+        visit_time(v, &budget->at_ms[i]);
+}
+
+/* The visitor is passed by value, so that the caller can keep it in registers. */
+struct visit snapshot_visit_restraint(struct visit v, struct core *core);
+
 #endif

@@ -1,6 +1,7 @@
 #include "orchestrator/core/state/stale.h"
 
 #include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/rules/dependencies.h"
 
 enum mark {
     MARK_STALE,
@@ -95,7 +96,7 @@ static int32_t *list_of(struct core *core, const struct check *check)
     return &core_vip(core, check->target)->checks;
 }
 
-/* Nothing is decided by what hangs on what. */
+/* There may be thousands of inhibited services, which must not all be decided together. */
 static void link_ties(struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++) {
@@ -107,6 +108,8 @@ static void link_ties(struct core *core)
                 s->is_tied = other->is_tied = true;
             if (ties[t].kind == DEPENDENCY_APART)
                 s->is_apart = other->is_apart = true;
+            if (dependency_holds_actions(core, i, ties[t]))
+                other->is_needed = true;
             other->has_followers |= ties[t].kind == DEPENDENCY_TOGETHER;
         }
     }
@@ -209,6 +212,21 @@ void stale_tied(struct core *core)
     for (int32_t i = 0; i < core_service_count(core); i++)
         if (core_service(core, i)->is_tied)
             set_mark(core, MARK_STALE, i, true);
+}
+
+void stale_dependents(struct core *core, int32_t service)
+{
+    if (core->rules < RULES_HEALTH || !core_service(core, service)->is_needed)
+        return;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct tie *ties = core_service_more(core, core_service(core, i))->ties;
+        for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
+            if (ties[t].other != service)
+                continue;
+            stale_service(core, i);
+            stale_service(core, dependency_head(core, i));
+        }
+    }
 }
 
 void stale_node(struct core *core, int32_t node)

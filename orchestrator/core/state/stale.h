@@ -19,6 +19,9 @@ void stale_tied(struct core *core);                     /* those that have ties 
  * if it has room for so many only, or if they are to be apart. */
 void stale_shared(struct core *core, int32_t node, int32_t service);
 
+/* This service went down or came back, which matters to those that need it (rule 41). */
+void stale_dependents(struct core *core, int32_t service);
+
 /* This node went down or came back: what is behind it is judged anew. */
 void stale_behind(struct core *core, int32_t node);
 

@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -161,6 +162,8 @@ static void reach_set(struct core *core, int32_t i, enum reach reach, const char
     if (node->reach == reach && strcmp(node->reach_text, text) == 0)
         return;
     if (node->reach != reach) {
+        if (node->reach == REACH_DOWN)
+            evidence_expire_node(core, i, true);
         node->reach_since_ms = core->at_ms;
         node->has_expired = false;
         node->keeping = KEEPING_UNTOLD;

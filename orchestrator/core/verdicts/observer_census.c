@@ -5,6 +5,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/verdicts/probation.h"
 
 #include <string.h>
 
@@ -57,6 +58,8 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (core_check_more(core, check)->census.unconfirmed > 0 || census.unconfirmed > 0)
         verdict_touch(effects, change->check);
     core_change_check(core, check)->census = census;
+    if (census.newest[STATE_OK] > 0 || census.newest[STATE_WARNING] > 0)
+        probation_note_pass(check);
     verdict_on_opinion(core, (int32_t)change->check, effects);
     distribution_find(core, check, &is);
     if (is.observers != was.observers) /* a controller gets a place, or loses one */

@@ -4,7 +4,7 @@ static void tally_add(struct tally *tally, const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     enum state state = check_vote(check);
-    if (!check->failover)
+    if (!check_has_power(check))
         state = state == STATE_OK || !check->is_known ? STATE_OK : STATE_WARNING;
     else if (!check->is_known)
         tally->is_known = false;

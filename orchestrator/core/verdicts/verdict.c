@@ -2,8 +2,8 @@
  * as `agree` asks for, else what a majority of them says, else UNKNOWN. With `confirm` the newest
  * answers of all together do for the `fall` or `rise` answers of one. A node: the worst of its node
  * checks. A member: CRITICAL when a check that may fail over, or its node, is CRITICAL. Checks
- * without `failover` can make at most a WARNING, and checks of a VIP never count for a member: they
- * tell, they do not move. */
+ * without `failover` can make at most a WARNING, and checks of a VIP never count for a member
+ * (rules/address_check.h). */
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include "orchestrator/base/text.h"
@@ -18,6 +18,8 @@
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
+#include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -239,6 +241,8 @@ static void ask_siblings(const struct core *core, const struct check *check,
 bool verdict_is_outdated(const struct core *core, int32_t number)
 {
     const struct check *check = core_check(core, number);
+    if (evidence_is_asked(core, check))
+        return true;
     if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
         return false;
     for (int32_t i = core_member(core, check->target)->checks; i != NONE;
@@ -305,6 +309,8 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
     struct tally tally = tally_checks(core, node->checks);
     bool is_changed = tally.state != node->verdict;
     if (is_changed) {
+        if (node->verdict == STATE_CRITICAL)
+            evidence_expire_node(core, i, true);
         core->critical_nodes -= node->verdict == STATE_CRITICAL;
         core->critical_nodes += tally.state == STATE_CRITICAL;
         node->verdict = (uint8_t)tally.state;
@@ -461,6 +467,12 @@ void verdict_report(struct core *core, int32_t check, const char *answer, struct
     if (!core_is_gathered(core, NULL, NULL))
         return;
     report_check(core, check, answer, effects);
+    if (probation_review(core, check, effects)) {
+        const struct member *m = core_member(core, core_check(core, check)->target);
+        const struct service *s = core_service(core, m->service);
+        for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+            refresh_member(core, i, effects);
+    }
     refresh_target(core, core_check(core, check), effects);
 }
 
@@ -474,8 +486,10 @@ void verdict_refresh(struct core *core, struct effects *effects)
         survey_refresh(core);
     effects->controller_list_changed |= core->is_stale && core->rules >= RULES_SAFE;
     if (core->is_stale && is_gathered) {
-        for (int32_t i = 0; i < core_check_count(core); i++)
+        for (int32_t i = 0; i < core_check_count(core); i++) {
             report_check(core, i, NULL, effects);
+            probation_review(core, i, effects);
+        }
         for (int32_t i = 0; i < core_node_count(core); i++)
             refresh_node(core, i, effects);
         for (int32_t i = 0; i < core_member_count(core); i++)

@@ -35,7 +35,7 @@ bool verdict_needs_reach(const struct core *core, const struct service *service)
 /* core_member_text as a clause that can follow "because": "check http is critical on n1: timeout".
  */
 const char *verdict_explain_member(const struct core *core, int32_t member, char text[TEXT_SIZE]);
-/* Has another check of its member just failed or recovered, so that it should run now? */
+/* Should it run now, because another check of its member has just changed, or by rule 39? */
 bool verdict_is_outdated(const struct core *core, int32_t check);
 
 #endif

@@ -262,7 +262,7 @@ static void copy_service_more(const struct slice *slice, const struct service_mo
     memcpy(to, from, sizeof(*to));
     memset(to->ties, 0, sizeof(to->ties));
     for (int t = 0; t < DEPENDENCIES_MAX && from->ties[t].kind != DEPENDENCY_NONE; t++) {
-        if (from->ties[t].kind == DEPENDENCY_INHIBITED_BY)
+        if (from->ties[t].kind == DEPENDENCY_INHIBITED_BY && slice->services.local[from->ties[t].other] == NONE)
             continue;
         to->ties[count].kind = from->ties[t].kind;
         to->ties[count++].other = slice->services.local[from->ties[t].other];
@@ -280,7 +280,7 @@ static void copy_service(struct copier *c, int32_t i)
     memcpy(to, from, sizeof(*to));
     core_set_service_name(core, i, service_name(from));
     core_set_settings(core, i, service_settings(from));
-    to->is_tied = to->has_followers = to->is_apart = false;
+    to->is_tied = to->has_followers = to->is_apart = to->is_needed = false;
     to->member_first = from->member_count == 0 ? 0 : slice->members.local[from->member_first];
     to->active = local_of(&slice->members, from->active);
     to->from = local_of(&slice->members, from->from);

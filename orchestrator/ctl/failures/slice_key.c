@@ -73,6 +73,7 @@ static void add_service(struct slice_key *key, const struct core *core, const st
     }
     drop_expired(core, &more.moves, settings->moves_window_ms);
     drop_expired(core, &more.site.moves, settings->moves_window_ms);
+    drop_expired(core, &more.lapses, STRETCH_MS);
     if (more.moves.count == 0)
         more.moved_ms = unless_older(core, more.moved_ms, settings->hold_down_ms);
     if (!s.failback_auto)
@@ -101,6 +102,8 @@ static void add_member(struct slice_key *key, const struct core *core, const str
     drop_expired(core, &more.falls, service_settings(s)->flaps_window_ms);
     more.avoid_until_ms = unless_older(core, more.avoid_until_ms, AVOID_UNREADY_MS);
     more.left_until_ms = unless_older(core, more.left_until_ms, 0);
+    more.stale_until_ms = unless_older(core, more.stale_until_ms, 0);
+    more.was_cut_off &= more.stale_until_ms != 0;
     flatten_text(more.unready);
     add(key, &m, sizeof(m));
     add(key, &more, sizeof(more));

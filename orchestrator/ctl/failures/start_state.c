@@ -5,6 +5,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/simulation/simulation.h"
+#include "orchestrator/core/verdicts/probation.h"
 
 #include <stdlib.h>
 
@@ -145,9 +146,11 @@ static void answer_new_check(struct core *core, int32_t i)
 static void answer_new_checks(struct simulation *simulation)
 {
     struct core *core = simulation->core;
-    for (int32_t i = 0; i < core_check_count(core); i++)
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        probation_note_pass(core_check(core, i)); /* A changed check keeps its last result. */
         if (!core_check(core, i)->is_known)
             answer_new_check(core, i);
+    }
     core_mark_all_stale(core);
     simulation_take(simulation, (struct fact){.kind = FACT_TICK});
 }

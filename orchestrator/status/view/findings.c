@@ -12,6 +12,7 @@
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/view/problem_partial.h"
+#include "orchestrator/core/rules/lapses.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -198,6 +199,20 @@ static void find_services(struct view *view)
             add_of_target(view, FINDING_SERVICE, state, about_service(i), check);
         else
             findings_add(view, FINDING_SERVICE, state, about_service(i), check);
+    }
+}
+
+static void find_lapses(struct view *view)
+{
+    for (int32_t i = 0; i < core_service_count(view->core); i++) {
+        const struct service *s = core_service(view->core, i);
+        char text[LINE_SIZE];
+        if (lapses_problem(view->core, s, text) == NULL)
+            continue;
+        struct diagnosis *d = view_add_note(view, STATE_WARNING, service_name(s), "%s", text);
+        d->kind = DIAGNOSIS_NETWORK;
+        text_copy(d->next, sizeof(d->next),
+                  _("look for packet loss or overload; with ephor-node, nodes keep their addresses without SSH"));
     }
 }
 
@@ -420,6 +435,7 @@ void findings_add_of_objects(struct view *view)
     find_fences(view);
     find_nodes(view);
     find_unready(view);
+    find_lapses(view);
     find_members(view);
     find_checks(view);
 }

@@ -1,0 +1,28 @@
+/* Rule 42. A check through a VIP may fail although the checks of its holder pass, as when the node
+ * loses large packets. Only a move shows whether another node does better, so there is one, and no
+ * further one until the check has passed. */
+#ifndef CORE_RULES_ADDRESS_CHECK_H
+#define CORE_RULES_ADDRESS_CHECK_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* Returns the member to which this address should move now, and writes why; or returns NONE. With a
+ * follower, that is a member of its head. */
+int32_t address_check_find_target(const struct core *core, const struct vip *vip,
+                                  struct decision *decision, char why[LINE_SIZE]);
+
+/* Does the same for all addresses of a service and its followers. */
+int32_t address_check_find_for_group(const struct core *core, int32_t head,
+                                     struct decision *decision, char why[LINE_SIZE]);
+
+/* Settles the decision with the reason why an address of the service stays although it fails. */
+bool address_check_holds(const struct core *core, const struct service *service,
+                         struct rule_trace *trace, struct decision *decision);
+
+/* A service and its followers move by this rule. */
+void address_check_note_move(struct core *core, int32_t head);
+
+/* Allows another move to the addresses whose checks have passed. */
+void address_check_review(struct core *core, const struct service *service);
+
+#endif

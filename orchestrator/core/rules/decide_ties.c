@@ -1,0 +1,134 @@
+#include "orchestrator/core/rules/decide_ties.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/pause.h"
+
+/* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
+static bool is_going(const struct service *other)
+{
+    bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE;
+    return is_gone || other->phase == PHASE_CLEARING;
+}
+
+static bool has_to_stop(const struct core *core, int32_t service)
+{
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (is_going(core_service(core, i)))
+            return true;
+    return false;
+}
+
+/* An active service that requires another one is stopped before that is moved, or when that is
+ * active nowhere. One that is not active waits for those before it. */
+bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
+        const struct service *other = core_service(core, i);
+        bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
+        if (s->active == NONE && !dependency_is_up(core, i)) {
+            rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
+                        other->active == NONE ? _("has no active member") : _("does not work yet"));
+            return true;
+        }
+        if (s->active == NONE || !is_going(other))
+            continue;
+        if (!is_moved && !decide_is_automatic(core, service, trace, d))
+            return true;
+        rule_decide(d, trace, RULE_ORDERED, "stopped: it requires %s, which %s",
+                    service_name(other), is_moved ? _("is moved") : _("has no active member"));
+        d->acts = true;
+        return true;
+    }
+    for (int32_t i = NONE;
+         s->active == NONE && (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;) {
+        const struct service *other = core_service(core, i);
+        if (other->phase == PHASE_STEADY &&
+            (other->active != NONE || fit_best(core, i, NONE) == NONE))
+            continue;
+        rule_decide(d, trace, RULE_ORDERED, "%s is started first", service_name(other));
+        return true;
+    }
+    return false;
+}
+
+/* Where its head is. What an operator did with the head goes for it, too. */
+bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    int32_t head = dependency_head(core, service);
+    const struct service *s = core_service(core, service), *h = core_service(core, head);
+    char reason[TEXT_SIZE], text[LINE_SIZE];
+    if (head == service)
+        return false;
+    if (h->phase != PHASE_STEADY || h->active == NONE) {
+        rule_decide(d, trace, RULE_TOGETHER, "it follows %s, which %s", service_name(h),
+                    h->phase == PHASE_STEADY ? _("has no active member") : _("is being moved"));
+        return true;
+    }
+    int32_t there = dependency_member_on(core, service, core_member(core, h->active)->node);
+    if (there != NONE && there == s->active) {
+        rule_pass(trace, RULE_TOGETHER, "it is where %s is", service_name(h));
+        return false;
+    }
+    if (h->cause != RULE_OPERATOR && !decide_is_automatic(core, service, trace, d))
+        return true;
+    text_copy(reason, sizeof(reason), _("it has no member there"));
+    if (there == NONE || !core_is_fit(core, there, reason)) {
+        rule_decide(d, trace, RULE_NO_CANDIDATE,
+                    "%s is on %s, where this service is not fit, because %s", service_name(h),
+                    core_node_of(core, h->active)->name, reason);
+        return true;
+    }
+    text_format(text, sizeof(text), _("%s is there"), service_name(h));
+    if (s->active == NONE || decide_can_leave(core, service, trace, d))
+        decide_move(core, trace, d, RULE_TOGETHER, there, text);
+    return true;
+}
+
+/* One on the same node from which this one is to be apart, since a new policy says so; NONE. */
+static int32_t in_its_way(const struct core *core, int32_t service)
+{
+    int32_t node = core_member(core, core_service(core, service)->active)->node;
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_APART, i)) != NONE;)
+        if (core_service(core, i)->phase == PHASE_STEADY && dependency_is_on(core, i, node))
+            return i;
+    return NONE;
+}
+
+bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace,
+                        struct decision *d)
+{
+    int32_t other = dependency_head(core, service) == service ? in_its_way(core, service) : NONE;
+    int32_t best =
+        other == NONE ? NONE : fit_best(core, service, core_service(core, service)->active);
+    char text[LINE_SIZE];
+    if (best == NONE)
+        return false;
+    text_format(text, sizeof(text), _("%s is active on this node, and both must be apart"),
+                service_name(core_service(core, other)));
+    if (decide_can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
+        decide_move(core, trace, d, RULE_TOGETHER, best, text);
+    return true;
+}
+
+/* Is it where the one is that it belongs together with, as far as that is anywhere? */
+static bool is_with_head(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service);
+    const struct service *h = core_service(core, head);
+    return h->phase != PHASE_STEADY || h->active == NONE ||
+           core_member(core, h->active)->node ==
+               core_member(core, core_service(core, service)->active)->node;
+}
+
+bool decide_ties_are_met(const struct core *core, int32_t service)
+{
+    return !has_to_stop(core, service) && is_with_head(core, service) &&
+           in_its_way(core, service) == NONE;
+}

@@ -1,0 +1,118 @@
+#include "orchestrator/core/rules/evidence.h"
+
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/core/rules/dependencies.h"
+
+static bool is_stale(const struct core *core, const struct member *m)
+{
+    return core->at_ms < core_member_more(core, m)->stale_until_ms;
+}
+
+static void expire(struct core *core, struct member *m, bool was_cut_off)
+{
+    const struct service *s = core_service(core, m->service);
+    if (core->rules < RULES_HEALTH || (!s->can_restart && !verdict_needs_reach(core, s)))
+        return;
+    struct member_more *more = core_change_member(core, m);
+    more->was_cut_off = was_cut_off || (more->was_cut_off && is_stale(core, m));
+    more->stale_until_ms = core->at_ms + RETURN_MS;
+    stale_service(core, m->service);
+}
+
+void evidence_expire(struct core *core, int32_t member)
+{
+    expire(core, core_member(core, member), false);
+}
+
+void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off)
+{
+    int32_t i = core_node(core, node)->members;
+    for (; i != NONE; i = core_member(core, i)->next_on_node)
+        if (core_member(core, i)->verdict == STATE_CRITICAL ||
+            (was_cut_off && core_is_active(core, i)))
+            expire(core, core_member(core, i), was_cut_off);
+}
+
+static bool may_be_of_network(enum cause cause)
+{
+    return survey_is_lost(cause) || cause == CAUSE_HUNG || cause == CAUSE_BROKEN ||
+           cause == CAUSE_LOSS;
+}
+
+void evidence_note_opinion(struct core *core, const struct opinion_change *change)
+{
+    const struct check *check = core_check(core, (int32_t)change->check);
+    if (core->rules < RULES_HEALTH || check->scope != SCOPE_MEMBER || !check_has_power(check))
+        return;
+    struct member *m = core_member(core, check->target);
+    enum state newest = change->attempts > 0 ? change->suspect : change->state;
+    bool is_repeated =
+        newest == STATE_CRITICAL && check_vote(check) == STATE_CRITICAL &&
+        !(core_member_more(core, m)->was_cut_off && may_be_of_network(change->cause));
+    bool has_recovered = m->verdict <= STATE_WARNING && m->since_ms == core->at_ms;
+    if (m->verdict == STATE_CRITICAL) /* Rule 40 compares the causes, too. */
+        stale_service(core, m->service);
+    if (is_stale(core, m) && (is_repeated || has_recovered)) {
+        core_change_member(core, m)->stale_until_ms = 0;
+        core_change_member(core, m)->was_cut_off = false;
+    }
+}
+
+static bool has_just_expired(const struct core *core, const struct member *m)
+{
+    return core_member_more(core, m)->stale_until_ms == core->at_ms + RETURN_MS;
+}
+
+/* A check through an address may have failed only because the member behind it did. */
+static bool has_holder_just_recovered(const struct core *core, const struct vip *vip)
+{
+    int32_t i = vip->holder == NONE ? NONE : dependency_member_on(core, vip->service, vip->holder);
+    return i != NONE && core_member(core, i)->since_ms == core->at_ms &&
+           core_member(core, i)->verdict <= STATE_WARNING;
+}
+
+bool evidence_is_asked(const struct core *core, const struct check *check)
+{
+    if (core->rules < RULES_HEALTH || check_vote(check) != STATE_CRITICAL)
+        return false;
+    if (check->scope == SCOPE_VIP)
+        return has_holder_just_recovered(core, core_vip(core, check->target));
+    return check->scope == SCOPE_MEMBER && has_just_expired(core, core_member(core, check->target));
+}
+
+/* Half of the room is left for the verdicts that change. */
+static void ask_list(const struct core *core, int32_t i, struct effects *effects)
+{
+    for (; i != NONE && effects->touched_count < EFFECTS_MAX / 2; i = core_check(core, i)->next)
+        if (evidence_is_asked(core, core_check(core, i)))
+            verdict_touch(effects, (uint32_t)i);
+}
+
+void evidence_ask(const struct core *core, const struct service *s, struct effects *effects)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->verdict == STATE_CRITICAL)
+            ask_list(core, core_member(core, i)->checks, effects);
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        ask_list(core, core_vip(core, i)->checks, effects);
+}
+
+bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *trace,
+                    struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    if (!is_stale(core, m) || node->reach == REACH_DOWN)
+        return false;
+    rule_wake(d, core_member_more(core, m)->stale_until_ms);
+    if (core_member_more(core, m)->was_cut_off)
+        rule_decide(d, trace, RULE_STALE, "%s has just returned: checking it again first",
+                    node->name);
+    else
+        rule_decide(d, trace, RULE_STALE,
+                    "the cause of the failure on %s may have ended: checking it again first",
+                    node->name);
+    return true;
+}

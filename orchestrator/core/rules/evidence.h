@@ -1,0 +1,26 @@
+/* Rule 39. When something ends that may have caused the failure of a member, its checks run at
+ * once, and no action begins until one of them fails again. Passive checks and earlier observers
+ * do not repeat a result, so the wait ends after RETURN_MS. */
+#ifndef CORE_RULES_EVIDENCE_H
+#define CORE_RULES_EVIDENCE_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+void evidence_expire(struct core *core, int32_t member);
+
+/* Does that for the members of a node. If it was cut off, runs that began then may still fail. */
+void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off);
+
+/* Call this for each reported opinion, after the verdicts were updated. */
+void evidence_note_opinion(struct core *core, const struct opinion_change *change);
+
+/* Has the last fact made the failure of this check stale? evidence_ask sends those of a service to
+ * the checkers. */
+bool evidence_is_asked(const struct core *core, const struct check *check);
+void evidence_ask(const struct core *core, const struct service *service, struct effects *effects);
+
+/* Settles the decision by rule 39 if the failure of this member is stale. */
+bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *trace,
+                    struct decision *decision);
+
+#endif

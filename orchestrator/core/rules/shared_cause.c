@@ -1,0 +1,213 @@
+#include "orchestrator/core/rules/shared_cause.h"
+
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/tally.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static enum rule cause_of_member(const struct core *core, const struct member *m)
+{
+    return (enum rule)core_member_more(core, m)->shared_cause;
+}
+
+/* Does it fail although it should run, and nothing is wrong with its node? */
+static bool fails_by_itself(const struct core *core, int32_t i)
+{
+    const struct member *m = core_member(core, i);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    bool is_down =
+        m->verdict == STATE_CRITICAL ||
+        (m->verdict == STATE_UNKNOWN && cause_of_member(core, m) != RULE_NONE);
+    return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node->reach == REACH_UP &&
+           node->verdict != STATE_CRITICAL && !node->in_maintenance;
+}
+
+/* Returns the cause that most controllers report for its failed check. */
+static enum cause symptom_of(const struct core *core, const struct member *m)
+{
+    int32_t check = tally_worst(core, m->checks);
+    enum cause most = CAUSE_NONE;
+    if (check == NONE)
+        return most;
+    struct check_views views = survey_views(core, check);
+    for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++)
+        if (survey_count(views.by_cause[cause]) > survey_count(views.by_cause[most]))
+            most = cause;
+    return most;
+}
+
+static const char *failed_check_name(const struct core *core, const struct member *m)
+{
+    int32_t check = tally_worst(core, m->checks);
+    return check == NONE ? "" : core_check_name(core, core_check(core, check));
+}
+
+/* A restart changes the symptom for a moment. */
+static bool begin_alike(const struct core *core, const struct member *a, const struct member *b)
+{
+    if (core->at_ms >= a->since_ms + ALIKE_MS || core->at_ms >= b->since_ms + ALIKE_MS ||
+        strcmp(failed_check_name(core, a), failed_check_name(core, b)) != 0)
+        return false;
+    enum cause symptom = symptom_of(core, a);
+    return symptom != CAUSE_NONE &&
+           (symptom == symptom_of(core, b) || a->step != STEP_IDLE || b->step != STEP_IDLE);
+}
+
+static bool has_alike(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != member && fails_by_itself(core, i) &&
+            (cause_of_member(core, m) == RULE_ALIKE || begin_alike(core, m, core_member(core, i))))
+            return true;
+    return false;
+}
+
+/* The checks of a member that has served all along get some time to notice the same failure. */
+static int64_t refuted_ms(const struct core *core, const struct member *m)
+{
+    const struct service *s = core_service(core, m->service);
+    int64_t at_ms = NEVER_MS;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *peer = core_member(core, i);
+        if (s->run != RUN_EVERYWHERE || peer->verdict > STATE_WARNING)
+            continue;
+        if (peer->since_ms > m->since_ms)
+            return 0;
+        at_ms = m->since_ms + RETURN_MS;
+    }
+    return at_ms;
+}
+
+static enum rule find_cause(const struct core *core, int32_t member)
+{
+    if (!fails_by_itself(core, member) ||
+        core->at_ms >= refuted_ms(core, core_member(core, member)))
+        return RULE_NONE;
+    if (dependency_find_failed(core, member) != NONE)
+        return RULE_DEPENDENCY;
+    return has_alike(core, member) ? RULE_ALIKE : RULE_NONE;
+}
+
+void shared_cause_review(struct core *core, const struct service *s)
+{
+    bool can_act = s->can_restart || verdict_needs_reach(core, s);
+    if (core->rules < RULES_HEALTH)
+        return;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct member *m = core_member(core, i);
+        enum rule before = cause_of_member(core, m);
+        enum rule cause = can_act ? find_cause(core, i) : RULE_NONE;
+        if (cause == before)
+            continue;
+        core_change_member(core, m)->shared_cause = (uint8_t)cause;
+        if (before != RULE_NONE && cause != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL)
+            evidence_expire(core, i);
+        if (s->is_tied)
+            stale_tied(core);
+    }
+}
+
+int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
+{
+    int64_t next_ms = NEVER_MS;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        if (cause_of_member(core, m) != RULE_NONE && refuted_ms(core, m) < next_ms)
+            next_ms = refuted_ms(core, m);
+    }
+    return next_ms;
+}
+
+/* ---------------------------------------------------------------- rule 40: one restart as a test */
+
+/* Some causes leave the members in need of a restart when they end, so the test is repeated. */
+static bool awaits_test(const struct core *core, const struct service *s, struct rule_trace *trace,
+                        struct decision *d)
+{
+    int64_t next_ms = core->at_ms;
+    const char *tested = NULL;
+    char wait[32];
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        const struct member_more *more = core_member_more(core, m);
+        int64_t again_ms = more->restarts.at_ms[0] + service_settings(s)->restart_window_ms / 2;
+        if (more->shared_cause != RULE_ALIKE || more->tries == 0)
+            continue;
+        if (m->step != STEP_IDLE) {
+            rule_decide(d, trace, RULE_ALIKE,
+                        "several members fail alike: the restart on %s has to help first",
+                        core_node_of(core, i)->name);
+            return true;
+        }
+        if (again_ms > next_ms) {
+            next_ms = again_ms;
+            tested = core_node_of(core, i)->name;
+        }
+    }
+    if (tested == NULL)
+        return false;
+    rule_wake(d, next_ms);
+    rule_decide(d, trace, RULE_ALIKE,
+                "several members fail alike, and the restart on %s did not help: look for a common "
+                "cause; the next restart is in %s",
+                tested, rule_time_left(core, next_ms, wait));
+    return true;
+}
+
+/* The members take turns, and standbys come first. */
+static uint32_t turn_of(const struct core *core, int32_t member)
+{
+    return 2 * core_member_more(core, core_member(core, member))->tries +
+           core_is_active(core, member);
+}
+
+static bool holds_alike(const struct core *core, int32_t member, struct rule_trace *trace,
+                        struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    /* Where nothing listens, a restart interrupts no client and is the only cure. */
+    if (symptom_of(core, m) == CAUSE_REFUSED &&
+        core_member_more(core, m)->tries < service_settings(s)->restart_tries)
+        return false;
+    if (awaits_test(core, s, trace, d))
+        return true;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *peer = core_member(core, i);
+        if (cause_of_member(core, peer) != RULE_ALIKE || peer->verdict != STATE_CRITICAL ||
+            turn_of(core, i) >= turn_of(core, member) || !decide_can_restart(core, i))
+            continue;
+        rule_decide(d, trace, RULE_ALIKE, "several members fail alike: %s is restarted first",
+                    core_node_of(core, i)->name);
+        return true;
+    }
+    return false;
+}
+
+bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
+                        struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    enum rule cause = cause_of_member(core, m);
+    /* A move to a member that is stopped is a restart in another place. */
+    if (cause == RULE_NONE ||
+        (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member)))
+        return false;
+    if (cause == RULE_ALIKE)
+        return holds_alike(core, member, trace, d);
+    int32_t needed = dependency_find_failed(core, member);
+    if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */
+        d->rule = RULE_WAITING;
+    else
+        rule_decide(d, trace, RULE_DEPENDENCY, "a restart on %s cannot help while %s is down",
+                    core_node_of(core, member)->name, service_name(core_service(core, needed)));
+    return true;
+}

@@ -1,0 +1,19 @@
+/* Rules 40 and 41: a restart cannot cure a member whose failure has its cause elsewhere. That is
+ * likely if another member fails in the same way, or if a service that it needs is down. A member
+ * that serves all the same refutes it. */
+#ifndef CORE_RULES_SHARED_CAUSE_H
+#define CORE_RULES_SHARED_CAUSE_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* Updates member_more.shared_cause of all members. If one ends, the failure is stale (rule 39). */
+void shared_cause_review(struct core *core, const struct service *service);
+
+/* Returns when time alone may end one of them, or NEVER_MS. */
+int64_t shared_cause_next_ms(const struct core *core, const struct service *service);
+
+/* Settles the decision by rule 40 or 41 if the failed member is to be left alone. */
+bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
+                        struct decision *decision);
+
+#endif

@@ -1,0 +1,58 @@
+/* The state of the rules that ask whether an action can help. Few objects have any. */
+#include "orchestrator/core/state/snapshot_visit.h"
+
+static void visit_member(struct visit *v, struct core *core, struct member *m)
+{
+    const struct member_more *old = core_member_more(core, m);
+    bool has_any = old->stale_until_ms != 0 || old->was_cut_off || old->has_lapsed ||
+                   old->shared_cause != RULE_NONE;
+    visit_bool(v, &has_any);
+    if (!has_any)
+        return;
+    struct member_more more = *old;
+    visit_time(v, &more.stale_until_ms);
+    visit_bool(v, &more.was_cut_off);
+    visit_bool(v, &more.has_lapsed);
+    visit_u8(v, &more.shared_cause, RULE_COUNT);
+    if (v->mode == VISIT_READ)
+        *core_change_member(core, m) = more;
+}
+
+static void visit_check(struct visit *v, struct core *core, struct check *check)
+{
+    uint8_t probation = check->probation;
+    uint64_t index = core_check_more(core, check)->changed_index;
+    visit_u8(v, &probation, PROBATION_ENDING + 1);
+    if (probation == PROBATION_NONE)
+        return;
+    visit_u64(v, &index);
+    if (v->mode == VISIT_READ)
+        check->probation = probation & 3U;
+    if (v->mode == VISIT_READ && index != 0)
+        core_change_check(core, check)->changed_index = index;
+}
+
+static void visit_service(struct visit *v, struct core *core, struct service *s)
+{
+    struct budget lapses = core_service_more(core, s)->lapses;
+    uint8_t stretches = core_service_more(core, s)->stretches;
+    visit_budget(v, &lapses);
+    visit_u8(v, &stretches, LAPSE_STRETCHES_MAX + 1);
+    if (v->mode != VISIT_READ || (lapses.count == 0 && stretches == 0))
+        return;
+    core_change_service(core, s)->lapses = lapses;
+    core_change_service(core, s)->stretches = stretches;
+}
+
+struct visit snapshot_visit_restraint(struct visit v, struct core *core)
+{
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        visit_member(&v, core, core_member(core, i));
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        visit_check(&v, core, core_check(core, i));
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        visit_service(&v, core, core_service(core, i));
+    for (int32_t i = 0; i < core_vip_count(core); i++)
+        visit_bool(&v, &core_vip(core, i)->has_moved_for_check);
+    return v;
+}
