@@ -416,7 +416,7 @@ def a_flapping_member_is_told_and_better_than_none(lab):
 def when_nothing_is_left_it_says_so_and_goes_on_when_something_is(lab):
     lab.lab("break-service", 2)
     lab.lab("break-service", 1)
-    lab.in_journal("nothing is done \\(rule 5, no-candidate\\)", 40)
+    lab.in_journal("nothing is done \\(rule 40, failing-alike\\)", 40)
     lab.mend(2)
     lab.client_reaches("n2", 40)
 

@@ -45,6 +45,7 @@ static struct {
     int largest;
     uint64_t policy_index;
     int32_t answer_err;  /* what the quorum says to proposals */
+    bool may_fail_over;
     bool answers;        /* does it answer at all */
     uint64_t last_index; /* policy index of the newest proposal */
     struct seen seen[CHECKS_MAX];
@@ -264,6 +265,7 @@ static void fill_check(Ephor__Check *check, char **argv, const struct made *made
     check->interval_ms = made->interval_ms;
     check->observers = made->interval_ms / 10000; /* which asks nothing else */
     check->timeout_ms = 2 * HANG_MS;
+    check->failover = t.may_fail_over;
     check->retry_ms = t.retry_ms == 0 ? 50 : t.retry_ms;
     check->confirm = true;
     check->fall = 3;

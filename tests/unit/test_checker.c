@@ -565,21 +565,41 @@ TEST(results_outlive_a_checker)
 
 /* ------------------------------------------------------------------ many eyes */
 
-static void tell_verdict(uint32_t check, Ephor__State state, bool doubted)
+static void send_verdict(Ephor__CheckVerdict verdict)
 {
-    Ephor__CheckVerdict verdict = EPHOR__CHECK_VERDICT__INIT;
     Ephor__CheckVerdict *list[] = {&verdict};
     Ephor__Verdicts verdicts = EPHOR__VERDICTS__INIT;
     Ephor__Message m = EPHOR__MESSAGE__INIT;
-    verdict.check = check;
-    verdict.state = state;
-    verdict.doubted = doubted;
     verdicts.policy_index = t.policy_index;
     verdicts.n_verdicts = 1;
     verdicts.verdicts = list;
     m.body_case = EPHOR__MESSAGE__BODY_VERDICTS;
     m.verdicts = &verdicts;
     link_send(t.quorum, &m, -1);
+}
+
+static void tell_verdict(uint32_t check, Ephor__State state, bool doubted)
+{
+    Ephor__CheckVerdict verdict = EPHOR__CHECK_VERDICT__INIT;
+    verdict.check = check;
+    verdict.state = state;
+    verdict.doubted = doubted;
+    send_verdict(verdict);
+}
+
+/* The second request arrives during the run for the first one, whose result it cannot use. */
+TEST(a_failure_is_repeated_for_each_request)
+{
+    Ephor__CheckVerdict verdict = EPHOR__CHECK_VERDICT__INIT;
+    verdict.state = EPHOR__STATE__STATE_CRITICAL;
+    verdict.outdated = t.may_fail_over = true;
+    adopt(POLICY_A, &(struct made){"a", 3600000, NULL}, 1);
+    WAIT_FIRST(0, CRITICAL);
+    uint64_t runs = result_of(0).runs;
+    int reports = t.seen[0].count;
+    send_verdict(verdict);
+    send_verdict(verdict);
+    ASSERT_EVENTUALLY(t.loop, result_of(0).runs == runs + 2 && t.seen[0].count > reports);
 }
 
 static bool is_doubted(void *data)

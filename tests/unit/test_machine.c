@@ -111,19 +111,24 @@ static void reach(char *node)
     apply_fact(&fact);
 }
 
-static void say_ok(void)
+static void say_ok_under(uint64_t policy_index)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Opinions message = EPHOR__OPINIONS__INIT;
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes[] = {&change};
     message.controller = 1;
-    message.policy_index = machine.policy_index;
+    message.policy_index = policy_index;
     message.n_changes = 1;
     message.changes = changes;
     fact.at_ms = 3000;
     fact.body_case = EPHOR__FACT__BODY_OPINIONS;
     fact.opinions = &message;
     apply_fact(&fact);
+}
+
+static void say_ok(void)
+{
+    say_ok_under(machine.policy_index);
 }
 
 /* All that observers can say of a check, counted. */
@@ -623,3 +628,18 @@ TEST(test_damaged_entries_never_break_the_core)
 }
 
 SUITE(.setup = setup, .teardown = teardown);
+
+TEST(a_changed_check_has_to_pass_under_its_own_policy)
+{
+    ck_assert(adopt());
+    machine.core->rules = core_rules_max;
+    say_ok();
+    parts.check[0].interval_ms++;
+    ck_assert(adopt() && check_has_power(core_check(machine.core, 0)));
+    parts.check[0].port++;
+    ck_assert(adopt());
+    say_ok_under(machine.previous_policy_index);
+    ck_assert(!check_has_power(core_check(machine.core, 0)));
+    say_ok();
+    ck_assert(check_has_power(core_check(machine.core, 0)));
+}

@@ -129,7 +129,7 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
 /* ---------------------------------------------------------------- rule 40: one restart as a test */
 
 /* Some causes leave the members in need of a restart when they end, so the test is repeated. */
-static bool awaits_test(const struct core *core, const struct service *s, struct rule_trace *trace,
+static bool awaits_test(const struct core *core, const struct service *s, int64_t pause_ms, struct rule_trace *trace,
                         struct decision *d)
 {
     int64_t next_ms = core->at_ms;
@@ -138,7 +138,7 @@ static bool awaits_test(const struct core *core, const struct service *s, struct
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
         const struct member_more *more = core_member_more(core, m);
-        int64_t again_ms = more->restarts.at_ms[0] + service_settings(s)->restart_window_ms / 2;
+        int64_t again_ms = more->restarts.at_ms[0] + pause_ms;
         if (more->shared_cause != RULE_ALIKE || more->tries == 0)
             continue;
         if (m->step != STEP_IDLE) {
@@ -175,10 +175,11 @@ static bool holds_alike(const struct core *core, int32_t member, struct rule_tra
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     /* Where nothing listens, a restart interrupts no client and is the only cure. */
-    if (symptom_of(core, m) == CAUSE_REFUSED &&
+    bool refuses = symptom_of(core, m) == CAUSE_REFUSED;
+    if (refuses &&
         core_member_more(core, m)->tries < service_settings(s)->restart_tries)
         return false;
-    if (awaits_test(core, s, trace, d))
+    if (awaits_test(core, s, service_settings(s)->restart_window_ms / (refuses ? 20 : 2), trace, d))
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *peer = core_member(core, i);

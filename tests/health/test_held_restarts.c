@@ -1,0 +1,234 @@
+/* Rules 39 to 41: stale failures, members that fail alike, and failed dependencies. */
+#include "orchestrator/core/state/snapshot.h"
+#include "orchestrator/core/verdicts/verdict.h"
+#include "orchestrator/simulation/forecast.h"
+#include "tests/health/restraint.h"
+
+SUITE(.setup = draw_up, .teardown = end);
+
+enum { GRACE_MS = 4000, WINDOW_MS = 60000, DATABASE = 2 };
+
+static void cut_and_return(bool fails_meanwhile)
+{
+    draft.is_kept = true;
+    begin();
+    bench_reach(&b, "n1", false);
+    if (fails_meanwhile)
+        fails(ON_N1, CAUSE_SILENT);
+    bench_wait(&b, 5000);
+    bench_reach(&b, "n1", true);
+}
+
+TEST(a_returned_member_is_checked_again)
+{
+    cut_and_return(true);
+    ck_assert(bench_told(&b, EVENT_HOLD, "stale-result"));
+    ck_assert(b.effects.touched_count == 1 && verdict_is_outdated(b.core, ON_N1));
+    passes(ON_N1);
+    ck_assert(restarts(ON_N1) == 0 && !leaves("n1"));
+    fails(ON_N1, CAUSE_HUNG);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_refusal_after_the_return_counts_at_once, .rows = 2)
+{
+    cut_and_return(_i);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_timeout_after_the_return_counts_later, .rows = 2)
+{
+    cut_and_return(_i);
+    int64_t due_ms = b.at_ms + RETURN_MS;
+    fails(ON_N1, CAUSE_SILENT);
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+    ck_assert_int_eq(core_next_deadline(b.core), due_ms);
+    bench_wait(&b, due_ms - b.at_ms);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_failure_during_maintenance_is_checked_again)
+{
+    begin();
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    fails(ON_N2, CAUSE_REFUSED);
+    bench_ask(&b, VERB_MAINTENANCE_OFF, "", "n2");
+    ck_assert(restarts(ON_N2) == 0 && is_explained(RULE_STALE, "n2"));
+    fails(ON_N2, CAUSE_REFUSED);
+    ck_assert_uint_eq(restarts(ON_N2), 1);
+}
+
+static void fail_together(void)
+{
+    begin();
+    bench_ask(&b, VERB_PAUSE, "", "");
+    fails(ON_N1, CAUSE_WRONG);
+    fails(ON_N2, CAUSE_WRONG);
+    bench_ask(&b, VERB_RESUME, "", "");
+    ck_assert(bench_told(&b, EVENT_HOLD, "failing-alike"));
+    bench_done(&b, ORDER_RESTART, "n2");
+}
+
+TEST(a_restart_that_did_not_help_is_repeated_slowly)
+{
+    fail_together();
+    bench_wait(&b, WINDOW_MS / 2 - 1);
+    ck_assert(restarts(ON_N1) == 0 && restarts(ON_N2) == 1);
+    ck_assert(is_explained(RULE_ALIKE, "the restart on n2 did not help"));
+    bench_wait(&b, 1);
+    ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1);
+}
+
+TEST(after_a_cure_the_others_are_restarted_if_they_still_fail, .rows = 2)
+{
+    fail_together();
+    passes(ON_N2);
+    if (_i)
+        fails(ON_N1, CAUSE_WRONG);
+    else
+        passes(ON_N1);
+    ck_assert_int_eq(restarts(ON_N1), _i);
+    ck_assert(!leaves("n1"));
+}
+
+static const struct {
+    enum cause standby, active;
+    int64_t apart_ms;
+    uint32_t restarts;
+} likenesses[] = {
+    {CAUSE_WRONG, CAUSE_WRONG, GRACE_MS, 0},
+    {CAUSE_HUNG, CAUSE_HUNG, GRACE_MS, 0},
+    {CAUSE_WRONG, CAUSE_HUNG, GRACE_MS, 1},
+    {CAUSE_WRONG, CAUSE_WRONG, ALIKE_MS, 1},
+    {CAUSE_REFUSED, CAUSE_REFUSED, 0, 1},
+};
+
+TEST(only_a_like_failure_holds_the_active_member, .rows = COUNT_OF(likenesses))
+{
+    begin();
+    service_settings(core_service(b.core, 0))->restart_window_ms = 10 * WINDOW_MS;
+    fails(ON_N2, likenesses[_i].standby);
+    bench_done(&b, ORDER_RESTART, "n2");
+    bench_wait(&b, likenesses[_i].apart_ms);
+    fails(ON_N1, likenesses[_i].active);
+    ck_assert_uint_eq(restarts(ON_N1), likenesses[_i].restarts);
+}
+
+TEST(a_forecast_restarts_like_members_in_turn)
+{
+    const struct forecast forecast = {.wishes = {{FORECAST_FAIL, 0, 1}, {FORECAST_FAIL, 0, 0}},
+                                      .count = 2, .restart_helps = true};
+    begin();
+    ck_assert(forecast_run(b.core, &forecast, &b.effects, NULL, NULL));
+    int64_t at_ms = core_member_more(b.core, core_member(b.core, ON_N1))->restarts.at_ms[0];
+    ck_assert_int_eq(at_ms, core_member(b.core, ON_N2)->since_ms);
+}
+
+static enum dependency_kind tie_kind;
+
+static void tie_to_database(struct core *core)
+{
+    core_change_service(core, core_service(core, 0))->ties[0] = (struct tie){(uint8_t)tie_kind, 1};
+    core_service(core, 1)->can_restart = false;
+    core_service(core, 1)->run = RUN_EVERYWHERE;
+    add_address_check(core);
+}
+
+static void begin_with_database(int row)
+{
+    tie_kind = row % 2 ? DEPENDENCY_REQUIRES : DEPENDENCY_INHIBITED_BY;
+    draft.run = row / 2 % 2 ? RUN_ACTIVE : RUN_EVERYWHERE;
+    draft.services = 2;
+    draft.members[1][0] = 2;
+    draft.more_checks = 1;
+    draft.adjust = tie_to_database;
+    begin();
+}
+
+TEST(a_failed_dependency_holds_restarts_and_moves, .rows = 4)
+{
+    begin_with_database(_i);
+    fails(DATABASE, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert(bench_told(&b, EVENT_HOLD, "while db is down"));
+    fails(ON_N2, CAUSE_WRONG);
+    bench_wait(&b, 3600000);
+    passes(DATABASE);
+    ck_assert_int_eq(bench_rule(&b), RULE_STALE);
+    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), 0);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_working_standby_acquits_the_dependency)
+{
+    begin_with_database(0);
+    fails(DATABASE, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_WRONG);
+    bench_wait(&b, RETURN_MS);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_failed_dependency_does_not_hold_on_to_a_lost_node)
+{
+    begin_with_database(0);
+    fails(DATABASE, CAUSE_REFUSED);
+    bench_reach(&b, "n1", false);
+    fails(ON_N1, CAUSE_SILENT);
+    ck_assert(leaves("n1"));
+}
+
+static void mark_changed(struct core *core)
+{
+    tie_to_database(core);
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        core_check(core, i)->probation = PROBATION_CHANGED;
+}
+
+static void take_random_step(uint32_t dice)
+{
+    static const enum cause causes[] = {CAUSE_WRONG, CAUSE_WRONG, CAUSE_SILENT, CAUSE_REFUSED};
+    uint32_t kind = dice % 32, one = dice / 32 % 4, other = dice / 128 % 4;
+    struct bench_orders orders = bench_orders(&b);
+    struct draft changed = draft;
+    changed.adjust = mark_changed;
+    if (kind < 6) {
+        fails(one, causes[other]);
+    } else if (kind < 14) {
+        bench_say(&b, 1, one, kind == 6 ? STATE_UNKNOWN : STATE_OK);
+    } else if (kind < 18) {
+        bench_reach(&b, draft.node_names[one % 2], other > 0);
+    } else if (kind == 18) {
+        ck_assert(bench_adopt(&b, &changed));
+    } else if (kind < 26 && orders.count > 0) {
+        const struct order *order = &orders.list[one % orders.count];
+        bench_done(&b, order->kind, draft.node_names[order->node]);
+    } else {
+        bench_wait(&b, 1000 << one);
+    }
+}
+
+/* The explorer has no causes, no policies and no checks of addresses. */
+TEST(a_controller_that_starts_from_a_snapshot_decides_the_same, .rows = 4)
+{
+    uint8_t bytes[4096], others[4096];
+    unsigned seed = (unsigned)_i;
+    begin_with_database(_i);
+    for (int step = 0; step < 3000; step++) {
+        take_random_step((uint32_t)rand_r(&seed) >> 8);
+        struct core *copy = draft_core(&draft, 0, 0);
+        copy->policy_index = b.core->policy_index;
+        ck_assert(snapshot_read(copy, bytes, snapshot_write(b.core, bytes)));
+        core_mark_all_stale(copy);
+        bench_wait(&b, 500);
+        const struct fact tick = {.kind = FACT_TICK, .index = b.index, .term = b.term, .at_ms = b.at_ms};
+        bool was_asked = b.index > copy->index + 1;
+        core_step(copy, &tick, &b.effects);
+        size_t size = snapshot_write(b.core, bytes);
+        ck_assert_msg(was_asked || (snapshot_write(copy, others) == size && memcmp(bytes, others, size) == 0),
+                      "they differ after step %d", step);
+        free(copy);
+    }
+}

@@ -1,0 +1,158 @@
+/* Rules 42 to 44: checks through the address, members in an unknown state, and expiring leases. */
+#include "orchestrator/core/verdicts/verdict.h"
+#include "tests/health/restraint.h"
+
+SUITE(.setup = draw_up, .teardown = end);
+
+enum { PAGE = 2, LEASE_MS = 3000, EXPIRED_MS = 60000 };
+
+static void spread_if(bool is_spread)
+{
+    core_service(b.core, 0)->is_spread = is_spread;
+    if (is_spread)
+        core_service(b.core, 0)->active = NONE;
+}
+
+static void begin_with_page(void)
+{
+    draft.more_checks = 1;
+    draft.adjust = add_address_check;
+    draft.failback_auto = true;
+    begin();
+}
+
+static void leave_black_hole(void)
+{
+    fails(PAGE, CAUSE_HUNG);
+    bench_wait(&b, RETURN_MS - 1);
+    ck_assert(!leaves("n1"));
+    bench_wait(&b, 1);
+    ck_assert(bench_told(&b, EVENT_DECISION, "address-check"));
+    hand_over("n1", "n2");
+}
+
+TEST(a_check_through_the_address_moves_once, .rows = 2)
+{
+    begin_with_page();
+    core_service(b.core, 0)->failback_auto = false;
+    spread_if(_i);
+    leave_black_hole();
+    bench_wait(&b, 86400000);
+    ck_assert(bench_told(&b, EVENT_HOLD, "a move did not help"));
+    ck_assert(!leaves("n2") && restarts(ON_N1) == 0);
+    passes(PAGE);
+    fails(PAGE, CAUSE_HUNG);
+    bench_wait(&b, RETURN_MS);
+    ck_assert(leaves("n2"));
+}
+
+TEST(no_failback_leads_into_the_black_hole)
+{
+    begin_with_page();
+    leave_black_hole();
+    passes(PAGE);
+    bench_wait(&b, 300000);
+    ck_assert(!leaves("n2"));
+}
+
+TEST(other_checks_of_an_address_move_nothing, .rows = 3)
+{
+    begin_with_page();
+    core_check(b.core, PAGE)->failover = _i != 0;
+    core_check(b.core, PAGE)->asks_holder = _i == 1;
+    b.core->rules = _i == 2 ? RULES_HEALTH - 1 : RULES_HEALTH;
+    fails(PAGE, CAUSE_HUNG);
+    bench_wait(&b, 60000);
+    ck_assert(!leaves("n1"));
+}
+
+TEST(a_crash_that_a_restart_cures_moves_nothing)
+{
+    begin_with_page();
+    fails(PAGE, CAUSE_REFUSED);
+    bench_wait(&b, RETURN_MS - 1000);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 2000);
+    passes(ON_N1);
+    ck_assert(verdict_is_outdated(b.core, PAGE) && !leaves("n1"));
+}
+
+static void lose(const char *node)
+{
+    bench_reach(&b, node, false);
+    bench_wait(&b, EXPIRED_MS);
+}
+
+TEST(an_unmeasured_member_is_better_than_none, .rows = 2)
+{
+    begin();
+    spread_if(_i);
+    bench_say(&b, 1, ON_N2, STATE_UNKNOWN);
+    ck_assert(!core_is_fit(b.core, ON_N2, NULL));
+    lose("n1");
+    hand_over("n1", "n2");
+}
+
+TEST(a_measured_member_comes_first_even_if_it_is_not_ready, .rows = 2)
+{
+    draft.nodes = draft.members[0][2] = 3;
+    begin();
+    spread_if(_i);
+    bench_say(&b, 1, ON_N2, STATE_UNKNOWN);
+    bench_ready(&b, "web", "n3", "no space");
+    lose("n1");
+    hand_over("n1", "n3");
+}
+
+TEST(the_last_resort_has_limits, .rows = 5)
+{
+    enum { HAS_DATA, IS_KEPT, IN_MAINTENANCE, WAS_DOWN, EARLIER_RULES };
+    draft.is_kept = _i == IS_KEPT;
+    draft.can_restart = false;
+    begin();
+    core_service(b.core, 0)->can_promote = _i == HAS_DATA;
+    b.core->rules = _i == EARLIER_RULES ? RULES_HEALTH - 1 : RULES_HEALTH;
+    if (_i == IN_MAINTENANCE)
+        bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    if (_i == WAS_DOWN)
+        fails(ON_N2, CAUSE_REFUSED);
+    bench_say(&b, 1, ON_N2, STATE_UNKNOWN);
+    lose("n1");
+    ck_assert(!core_is_fit(b.core, ON_N2, NULL) && !leaves("n1"));
+}
+
+/* Returns the lease after the holder was unreachable for a while. */
+static uint32_t lapse(bool is_dead)
+{
+    uint32_t from = (uint32_t)core_vip(b.core, 0)->holder;
+    lose(draft.node_names[from]);
+    hand_over(draft.node_names[from], draft.node_names[1 - from]);
+    if (is_dead)
+        fails(from, CAUSE_SILENT);
+    passes(from);
+    bench_reach(&b, draft.node_names[from], true);
+    if (core_vip(b.core, 0)->phase == VIP_GRANTED)
+        bench_done(&b, ORDER_HOLD, draft.node_names[1 - from]);
+    return core_vip(b.core, 0)->granted_lease_ms;
+}
+
+TEST(repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
+{
+    static const uint32_t factors[] = {1, 1, 4, 8, 8};
+    begin();
+    spread_if(_i);
+    for (int i = 0; i < COUNT_OF(factors); i++)
+        ck_assert_uint_eq(lapse(false) / LEASE_MS, factors[i]);
+    bench_wait(&b, STRETCH_MS - 1);
+    ck_assert(is_explained(RULE_LAPSES, "8 times as long"));
+    bench_wait(&b, 1);
+    ck_assert_uint_eq(core_vip(b.core, 0)->granted_lease_ms, LEASE_MS);
+}
+
+TEST(real_failures_are_no_lapses)
+{
+    begin();
+    for (int i = 0; i < 5; i++)
+        ck_assert_uint_eq(lapse(true), LEASE_MS);
+}
