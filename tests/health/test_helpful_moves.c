@@ -142,6 +142,7 @@ TEST(repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
     static const uint32_t factors[] = {1, 1, 4, 8, 8};
     begin();
     spread_if(_i);
+    service_settings(core_service(b.core, 0))->flaps_max = 5;
     for (int i = 0; i < COUNT_OF(factors); i++)
         ck_assert_uint_eq(lapse(false) / LEASE_MS, factors[i]);
     bench_wait(&b, STRETCH_MS - 1);
@@ -150,9 +151,10 @@ TEST(repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
     ck_assert_uint_eq(core_vip(b.core, 0)->granted_lease_ms, LEASE_MS);
 }
 
-TEST(real_failures_are_no_lapses)
+TEST(leases_stay_after_real_failures_or_without_flaps_max, .rows = 2)
 {
     begin();
+    service_settings(core_service(b.core, 0))->flaps_max = _i ? 5 : 0;
     for (int i = 0; i < 5; i++)
-        ck_assert_uint_eq(lapse(true), LEASE_MS);
+        ck_assert_uint_eq(lapse(_i), LEASE_MS);
 }

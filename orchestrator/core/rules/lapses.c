@@ -10,6 +10,7 @@ void lapses_note_move(struct core *core, int32_t member)
 {
     struct member *m = core_member(core, member);
     if (core->rules >= RULES_HEALTH && m->verdict != STATE_CRITICAL &&
+        service_settings(core_service(core, m->service))->flaps_max > 0 &&
         core_node(core, m->node)->fence != FENCE_DONE)
         core_change_member(core, m)->has_lapsed = true;
 }
