@@ -148,7 +148,7 @@ paths:
         - {name: object, in: query, schema: {type: string}, description: Only this object}
         - {name: count, in: query, schema: {type: integer, minimum: 1, maximum: 2000, default: 100}}
       responses:
-        '200': {description: Changes and lines, content: {application/json: {schema: {type: object, required: [from, to, watched_ms, changes, lines], properties: {changes: {type: array, items: {type: object, required: [at, kind, object, state, planned, holder]}}, lines: {type: array, items: {$ref: '#/components/schemas/Line'}}}}}}}
+        '200': {description: Changes and lines, content: {application/json: {schema: {type: object, required: [from, to, watched_ms, changes, lines], properties: {changes: {type: array, items: {type: object, required: [at, kind, object, state, planned, holder], properties: {failing_percent: {type: integer, description: Only while it serves partly}}}}, lines: {type: array, items: {$ref: '#/components/schemas/Line'}}}}}}}
         default: *error
   /api/v1/series:
     get:

@@ -154,6 +154,7 @@ FAST_UNITS = \
 	test_stored_snapshot \
 	test_systemd \
 	test_text \
+	test_serving \
 	test_ticket \
 	test_timeline \
 	test_times \
@@ -459,6 +460,7 @@ test_strangers_SOURCES = tests/unit/test_strangers.c
 test_systemd_SOURCES = tests/unit/test_systemd.c
 test_talk_SOURCES = tests/unit/test_talk.c
 test_tcp_SOURCES = tests/unit/test_tcp.c
+test_serving_SOURCES = tests/health/test_serving.c
 test_text_SOURCES = tests/unit/test_text.c
 test_timeline_SOURCES = tests/unit/test_timeline.c tests/ctl/stage_policy.c
 test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c

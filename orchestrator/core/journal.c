@@ -13,6 +13,11 @@ void effects_clear(struct effects *effects)
     effects->has_reply = effects->is_muted = false;
 }
 
+static struct journal_line *line_at(struct effects *effects, uint32_t i)
+{
+    return i < EFFECTS_MAX ? &effects->lines[i] : &effects->more_lines[i - EFFECTS_MAX];
+}
+
 void journal_add(struct effects *effects, enum severity severity, enum event event,
                  const char *object, const char *fmt, ...)
 {
@@ -22,16 +27,21 @@ void journal_add(struct effects *effects, enum severity severity, enum event eve
         effects->dropped++;
         return;
     }
-    uint32_t i = effects->count++;
-    struct journal_line *line =
-        i < EFFECTS_MAX ? &effects->lines[i] : &effects->more_lines[i - EFFECTS_MAX];
+    struct journal_line *line = line_at(effects, effects->count++);
     line->severity = severity;
     line->event = event;
+    line->decided = DECIDED_OTHER;
     text_copy(line->object, sizeof(line->object), object);
     va_list ap;
     va_start(ap, fmt);
     text_vformat_words(line->text, sizeof(line->text), fmt, ap);
     va_end(ap);
+}
+
+void journal_mark(struct effects *effects, enum decided decided)
+{
+    if (effects != NULL && !effects->is_muted && effects->dropped == 0)
+        line_at(effects, effects->count - 1)->decided = decided;
 }
 
 void journal_reply(struct effects *effects, bool is_accepted, const char *fmt, ...)

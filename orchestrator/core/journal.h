@@ -8,6 +8,9 @@
 void journal_add(struct effects *effects, enum severity severity, enum event event,
                  const char *object, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
+/* Says what the line that was just added decides. */
+void journal_mark(struct effects *effects, enum decided decided);
+
 void journal_reply(struct effects *effects, bool is_accepted, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

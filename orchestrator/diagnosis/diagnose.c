@@ -6,6 +6,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
@@ -83,8 +84,7 @@ void diagnose_controller(const struct core *core, uint32_t seat, struct diagnosi
 
 static bool is_down(const struct core *core, int32_t node)
 {
-    struct ground g = survey_ground(core, node);
-    return core_node(core, node)->verdict == STATE_CRITICAL || survey_is_dead(&g) ||
+    return health_of_node(core, node).serving == SERVING_NO ||
            outage_is_open(&core_node(core, node)->outage);
 }
 
@@ -102,7 +102,7 @@ static bool is_behind_failed_parents(const struct core *core, int32_t node)
 /* Checks that have not failed yet are no sign of life of a node that is known to be down. */
 static bool is_behind_parents(const struct core *core, int32_t node, const struct ground *g)
 {
-    return (g->hear == 0 || (g->ssh_up == 0 && outage_find_lost_check(core, node) != NONE)) &&
+    return (g->hear == 0 || (g->ssh_up == 0 && health_find_lost_check(core, node) != NONE)) &&
            is_behind_failed_parents(core, node);
 }
 

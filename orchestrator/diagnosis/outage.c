@@ -1,43 +1,19 @@
 #include "orchestrator/diagnosis/outage.h"
 
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
-#include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 
 enum { ASK_ANSWERING = 1, ASK_FAILING = 2 };
 enum { AGAIN_MS = 5000 }; /* a request makes further checks fail, each of which would repeat it */
 
-int32_t outage_find_lost_check(const struct core *core, int32_t node)
+/* A full disk may keep a node from serving, but does not make it unreachable. */
+static bool is_down(const struct core *core, int32_t i)
 {
-    for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->verdict == STATE_CRITICAL &&
-            core_check(core, i)->answers.lost != 0)
-            return i;
-    return NONE;
-}
-
-static bool awaits_results(const struct core *core, int32_t node)
-{
-    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
-        if (!core_check(core, i)->is_known)
-            return true;
-    return false;
-}
-
-/* A full disk may make a node critical, but not unreachable. A restarted controller has forgotten
- * its opinions, which does not bring a node back. */
-static bool is_down(const struct core *core, int32_t i, const struct ground *g)
-{
-    const struct node *node = core_node(core, i);
-    int32_t worst = node->verdict == STATE_CRITICAL ? tally_worst(core, node->checks) : NONE;
-    if (worst != NONE &&
-        !diagnose_is_measured(core, worst))
-        return true;
-    if (g->ssh_up != 0)
-        return false;
-    if (survey_is_dead(g) || outage_find_lost_check(core, i) != NONE)
-        return true;
-    return outage_is_open(&node->outage) && g->hear == 0 && awaits_results(core, i);
+    struct health health = health_of_node(core, i);
+    if (health.serving != SERVING_NO)
+        return outage_is_open(&core_node(core, i)->outage) && health_awaits_results(core, i);
+    return health_is_silent(core, i) || (health.check != NONE && !diagnose_is_measured(core, health.check));
 }
 
 /* A snapshot does not say when the node went down, but when its checks failed. */
@@ -109,7 +85,7 @@ void outage_track(struct core *core, int32_t node, struct effects *effects)
     struct ground g = survey_ground(core, node);
     follow_losses(core, node, &g, effects);
     bool was_down = outage_is_open(o);
-    if (is_down(core, node, &g) == was_down)
+    if (is_down(core, node) == was_down)
         return;
     if (!was_down)
         o->down_ms = effects == NULL ? guess_down_ms(core, node) : core->at_ms;

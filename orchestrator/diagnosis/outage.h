@@ -15,9 +15,6 @@ static inline bool outage_is_open(const struct node_outage *outage)
  * snapshot, nothing is checked again. */
 void outage_track(struct core *core, int32_t node, struct effects *effects);
 
-/* The node's first own check that gets no answer at all, apart from those over SSH; NONE. */
-int32_t outage_find_lost_check(const struct core *core, int32_t node);
-
 /* After a step with effects.has_rechecks: calls `found` for each check that should run now. */
 void outage_list_rechecks(const struct core *core, void (*found)(void *data, int32_t check),
                           void *data);

@@ -50,6 +50,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/roll_requests.c orchestrator/machine/roll_requests.h \
 	orchestrator/machine/roll_state.c orchestrator/machine/roll_state.h \
 	orchestrator/machine/spent_tickets.c orchestrator/machine/spent_tickets.h \
+	orchestrator/machine/incident_lines.c orchestrator/machine/incident_lines.h \
 	orchestrator/machine/timeline.c orchestrator/machine/timeline.h \
 	orchestrator/machine/replay.c orchestrator/machine/replay.h \
 	orchestrator/machine/replay_policy.c orchestrator/machine/replay_policy.h

@@ -49,7 +49,7 @@ static bool add_recent_past(const struct machine *machine, Ephor__Snapshot *snap
 {
     if (machine->core->rules < RULES_TIMELINE)
         return true;
-    snapshot->timeline = timeline_to_message(&machine->timeline);
+    snapshot->timeline = timeline_to_message(machine);
     return snapshot->timeline != NULL && moves_to_snapshot(&machine->moves, snapshot);
 }
 

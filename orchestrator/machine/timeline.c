@@ -7,7 +7,9 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/incident_lines.h"
 #include "orchestrator/machine/machine.h"
 
 #include <stdlib.h>
@@ -44,7 +46,7 @@ static bool service_is_planned(const struct machine *machine, int32_t service, i
             continue;
         if (is_covered(machine, member, wall_ms))
             is_planned = true;
-        else if (!s->is_spread || core_member(machine->core, i)->verdict == STATE_CRITICAL)
+        else if (!s->is_spread || health_of_member(machine->core, i).serving == SERVING_NO)
             return false;
     }
     return is_planned;
@@ -118,34 +120,42 @@ static struct service_status status_of(const struct machine *machine, int32_t se
 {
     const struct core *core = machine->core;
     const struct service *s = core_service(core, service);
-    bool matters = s->verdict == STATE_CRITICAL || timeline_lease_ms(core, service) > 0;
+    struct health health = health_of_service(core, service);
+    bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY || timeline_lease_ms(core, service) > 0;
     return (struct service_status){
         .node = s->active == NONE ? NONE : core_member(core, s->active)->node,
-        .state = s->verdict,
+        .state = (uint8_t)health_state(health, (enum state)s->verdict),
+        .failing_percent = health.failing_percent,
         .is_planned = matters && service_is_planned(machine, service, wall_ms)};
 }
 
-static void note_service(struct machine *machine, uint64_t index, int32_t service, int64_t wall_ms)
+/* effects is NULL between entries, when only downtimes change. */
+static void note_service(struct machine *machine, uint64_t index, int32_t service, int64_t wall_ms, struct effects *effects)
 {
     struct service_status *last = &machine->timeline.statuses[service];
     struct service_status now = status_of(machine, service, wall_ms);
-    if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned)
+    bool was_active = last->node != NONE || last->state <= STATE_WARNING;
+    if (effects != NULL && machine->core->rules >= RULES_HEALTH)
+        last->has_incident = incident_lines_note(machine->core, service, last->has_incident, was_active, effects);
+    now.has_incident = last->has_incident;
+    if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned && now.failing_percent == last->failing_percent)
         return;
     *last = now;
     struct timeline_event *event = append(&machine->timeline);
     event->index = index;
     event->wall_ms = wall_ms;
     event->state = now.state;
+    event->failing_percent = now.failing_percent;
     event->is_planned = now.is_planned;
     text_copy(event->service, NAME_SIZE, service_name(core_service(machine->core, service)));
     if (now.node != NONE)
         text_copy(event->node, NAME_SIZE, core_node(machine->core, now.node)->name);
 }
 
-static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms)
+static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms, struct effects *effects)
 {
     for (int32_t i = 0; i < core_service_count(machine->core); i++)
-        note_service(machine, index, i, wall_ms);
+        note_service(machine, index, i, wall_ms, effects);
 }
 
 static int by_number(const void *a, const void *b)
@@ -155,13 +165,13 @@ static int by_number(const void *a, const void *b)
 
 /* In the order of the policy. A controller that has just read a snapshot looks at services in
  * another order than the others, and has to get the same timeline. */
-static void note_settled(struct machine *machine, const struct effects *effects, int64_t wall_ms)
+static void note_settled(struct machine *machine, struct effects *effects, int64_t wall_ms)
 {
     int32_t services[SETTLED_MAX];
     memcpy(services, effects->settled, effects->settled_count * sizeof(services[0]));
     qsort(services, effects->settled_count, sizeof(services[0]), by_number);
     for (uint32_t i = 0; i < effects->settled_count; i++)
-        note_service(machine, machine->index, services[i], wall_ms);
+        note_service(machine, machine->index, services[i], wall_ms, effects);
 }
 
 /* Downtimes begin and end without an entry. The clocks of authors may also run backwards. */
@@ -172,9 +182,9 @@ static void pass_time(struct machine *machine, uint64_t index, int64_t wall_ms)
     int64_t recent_ms = wall_ms - INT64_C(32) * 86400 * 1000;
     for (int64_t at_ms = next_change_ms(notifications, machine->timeline.wall_ms, recent_ms);
          at_ms <= wall_ms; at_ms = next_change_ms(notifications, at_ms, recent_ms))
-        note_services(machine, index, at_ms);
+        note_services(machine, index, at_ms, NULL);
     if (timeline_next_downtime_ms(notifications, wall_ms) <= machine->timeline.wall_ms)
-        note_services(machine, index, wall_ms);
+        note_services(machine, index, wall_ms, NULL);
 }
 
 static struct service_status *new_statuses(const struct core *core)
@@ -276,19 +286,21 @@ void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term
 }
 
 void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
-                        const struct effects *effects)
+                        struct effects *effects)
 {
     Ephor__Fact__BodyCase body = fact->body_case;
     int64_t wall_ms = machine->timeline.wall_ms;
     if (machine->core == NULL)
         return;
+    if (machine->timeline.incidents_from_wall_ms == 0 && machine->core->rules >= RULES_HEALTH)
+        machine->timeline.incidents_from_wall_ms = wall_ms;
     if (body == EPHOR__FACT__BODY_LEADER || body == EPHOR__FACT__BODY_PRESENCE)
         note_election(&machine->timeline, fact);
     if (((body == EPHOR__FACT__BODY_POLICY || machine->policy_index == machine->index) &&
          machine->appended.nodes == 0) ||
         body == EPHOR__FACT__BODY_SILENCE_REQUEST || body == EPHOR__FACT__BODY_REQUEST ||
         rolling_takes(fact) || effects->settled_count > SETTLED_MAX) {
-        note_services(machine, machine->index, wall_ms);
+        note_services(machine, machine->index, wall_ms, effects);
         return;
     }
     note_settled(machine, effects, wall_ms);
@@ -296,10 +308,12 @@ void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
 
 /* ---------------------------------------------------------------- snapshots */
 
-Ephor__Timeline *timeline_to_message(const struct timeline *t)
+Ephor__Timeline *timeline_to_message(const struct machine *machine)
 {
+    const struct timeline *t = &machine->timeline;
+    uint32_t services = machine->core->shape.services;
     Ephor__Timeline *message =
-        malloc(sizeof(*message) + t->count * (sizeof(Ephor__TimelineEvent) + sizeof(void *)));
+        malloc(sizeof(*message) + t->count * (sizeof(Ephor__TimelineEvent) + sizeof(void *)) + services * sizeof(uint32_t));
     if (message == NULL)
         return NULL;
     Ephor__TimelineEvent *events = (void *)(message + 1);
@@ -308,6 +322,11 @@ Ephor__Timeline *timeline_to_message(const struct timeline *t)
     message->n_events = t->count;
     message->complete_from_wall_ms = t->complete_from_wall_ms;
     message->wall_ms = t->wall_ms;
+    message->incidents_from_wall_ms = t->incidents_from_wall_ms;
+    message->open_incidents = (void *)(message->events + t->count);
+    for (uint32_t i = 0; i < services; i++)
+        if (t->statuses[i].has_incident)
+            message->open_incidents[message->n_open_incidents++] = i;
     for (uint32_t i = 0; i < t->count; i++) {
         struct timeline_event *from = &t->events[i];
         Ephor__TimelineEvent *to = message->events[i] = &events[i];
@@ -317,6 +336,7 @@ Ephor__Timeline *timeline_to_message(const struct timeline *t)
         to->service = from->service;
         to->node = from->node;
         to->state = (Ephor__State)from->state;
+        to->failing_percent = from->failing_percent;
         to->planned = from->is_planned;
         to->reported = from->is_reported;
         to->witnesses = from->witnesses;
@@ -332,13 +352,14 @@ static bool read_event(const Ephor__TimelineEvent *from, struct timeline_event *
     to->index = from->index;
     to->wall_ms = from->wall_ms;
     to->state = (uint8_t)from->state;
+    to->failing_percent = (uint8_t)from->failing_percent;
     to->is_planned = from->planned;
     to->is_reported = from->reported;
     to->witnesses = from->witnesses;
     to->last_entry_wall_ms = from->last_entry_wall_ms;
     to->led_until_wall_ms = from->led_until_wall_ms;
     to->stop_lease_ms = from->stop_lease_ms;
-    return (unsigned)from->state <= STATE_UNKNOWN &&
+    return (unsigned)from->state <= STATE_UNKNOWN && from->failing_percent < 100 &&
            text_copy(to->service, NAME_SIZE, from->service) &&
            text_copy(to->node, NAME_SIZE, from->node);
 }
@@ -357,4 +378,8 @@ void timeline_restore(struct machine *machine, const Ephor__Timeline *message)
     t->statuses = new_statuses(machine->core);
     for (int32_t i = 0; i < core_service_count(machine->core); i++)
         t->statuses[i] = status_of(machine, i, t->wall_ms);
+    t->incidents_from_wall_ms = is_valid ? message->incidents_from_wall_ms : 0;
+    for (size_t i = 0; is_valid && i < message->n_open_incidents; i++)
+        if (message->open_incidents[i] < machine->core->shape.services)
+            t->statuses[message->open_incidents[i]].has_incident = true;
 }

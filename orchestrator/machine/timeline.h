@@ -19,6 +19,8 @@ struct service_status {
     /* An outage would be planned. It is kept only for a service that is critical, or that would
      * lose an address without a leader. */
     bool is_planned;
+    uint8_t failing_percent;
+    bool has_incident; /* see incident_lines.h */
 };
 
 /* A service has changed, or (service "") a leader was elected. */
@@ -29,6 +31,7 @@ struct timeline_event {
     char node[NAME_SIZE];
     uint8_t state; /* enum state */
     bool is_planned;
+    uint8_t failing_percent;
     /* The rest describes an election. */
     bool is_reported;           /* a controller that kept running has reported led_until_wall_ms */
     uint32_t witnesses;         /* bits of the seats that were present under the previous leader */
@@ -42,7 +45,8 @@ struct timeline {                  /* all zero: there is no policy yet */
     uint32_t count;
     int64_t complete_from_wall_ms;   /* no later event is missing */
     int64_t wall_ms;                 /* of the last entry */
-    struct service_status *statuses; /* of each service; not in snapshots */
+    struct service_status *statuses; /* of each service; snapshots have only has_incident */
+    int64_t incidents_from_wall_ms; /* The journal records incidents since then; 0: not yet. */
 };
 
 void timeline_close(struct timeline *timeline);
@@ -52,7 +56,7 @@ void timeline_close(struct timeline *timeline);
 void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term,
                           const Ephor__Fact *fact);
 void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
-                        const struct effects *effects);
+                        struct effects *effects);
 
 /* Carries the statuses over to the core that is about to replace the machine's. */
 void timeline_adopt(struct machine *machine, const struct core *fresh);
@@ -71,7 +75,7 @@ int64_t timeline_lease_ms(const struct core *core, int32_t service);
 int64_t timeline_next_downtime_ms(const struct notifications *notifications, int64_t wall_ms);
 
 /* The message borrows its texts, and the caller frees it with free(). NULL: out of memory. */
-Ephor__Timeline *timeline_to_message(const struct timeline *timeline);
+Ephor__Timeline *timeline_to_message(const struct machine *machine);
 
 /* Runs after the core and the silences were restored. Without a valid message, which may be NULL,
  * the timeline begins at the snapshot. */

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -34,7 +35,7 @@ static bool is_cut_off(const struct failure_world *w, int32_t i, int depth)
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE && depth < PARENT_DEPTH_MAX; p++) {
         if (is_cut_off(w, node->parents[p], depth + 1))
             is_behind = true;
-        else if (core_node(core, node->parents[p])->verdict != STATE_CRITICAL)
+        else if (!common_cause_is_down(core, node->parents[p]))
             return false;
     }
     return is_behind;

@@ -269,6 +269,78 @@ TEST(an_outage_counts_on_a_controller_that_was_off, .rows = 2)
                         archive_uptime(stays.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY));
 }
 
+/* Two of the three controllers report it. */
+static void agree(uint32_t check, Ephor__OpinionChange change)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
+    Ephor__OpinionChange *changes[] = {&change};
+    change.check = check;
+    opinions.policy_index = play.feed.machine.policy_index;
+    opinions.changes = changes;
+    opinions.n_changes = 1;
+    fact.body_case = EPHOR__FACT__BODY_OPINIONS;
+    fact.opinions = &opinions;
+    for (opinions.controller = 1; opinions.controller <= 2; opinions.controller++) {
+        play_fact(&play, &fact);
+        follow();
+    }
+}
+
+static void fail_partly(uint32_t percent)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    change.failing_percent = percent;
+    agree(WEB_ON_N1, change);
+}
+
+TEST(a_share_of_failures_lowers_the_uptime, .rows = 2)
+{
+    int32_t web = core_find_service(play.feed.machine.core, "web");
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    if (_i == 1)
+        plan("web", 0, INT64_C(10) * MINUTE_MS);
+    stop(&returns);
+    fail_partly(30);
+    pass(100000);
+    fail_partly(10);
+    pass(100000);
+    fail_partly(0);
+    come_back();
+    assert_everywhere("web", _i == 0 ? (struct expected){.down_ms = 40000}
+                                     : (struct expected){.planned_ms = 40000});
+    stop(&returns);
+    start(&returns);
+    pass(2000);
+    double uptime = archive_uptime(stays.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY);
+    ck_assert_double_lt(uptime, 0.9);
+    ck_assert_double_eq(archive_uptime(returns.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY), uptime);
+}
+
+TEST(an_expiring_certificate_is_no_outage)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    change.state = EPHOR__STATE__STATE_WARNING;
+    change.urgent = true;
+    agree(WEB_ON_N1, change);
+    agree(WEB_IP, change);
+    ck_assert_int_eq(core_check(play.feed.machine.core, WEB_IP)->verdict, STATE_CRITICAL);
+    pass(MINUTE_MS);
+    assert_everywhere("web", (struct expected){.outages = 0});
+}
+
+TEST(a_silent_node_loses_uptime)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    change.state = EPHOR__STATE__STATE_CRITICAL;
+    change.cause = EPHOR__CAUSE__CAUSE_SILENT;
+    core_check(play.feed.machine.core, PING_OF_N1)->failover = false;
+    memset(core_node(play.feed.machine.core, 0)->reach_by, REACH_DOWN, CONTROLLERS_MAX);
+    agree(PING_OF_N1, change);
+    pass(MINUTE_MS);
+    ck_assert_double_lt(archive_uptime(stays.archive, ARCHIVE_NODE, 0, ARCHIVE_DAY), 0.6);
+}
+
 /* The feed of a controller that returns has a leader before it has the newest entries. */
 TEST(a_gap_is_not_filled_from_an_old_state)
 {
@@ -514,6 +586,95 @@ TEST(only_the_failed_member_ends_its_incident, ALONE)
     ck_assert_int_eq(all->list[0].over_wall_ms, 0);
     play_opinion(&play, WEB_ON_N1, STATE_WARNING, "slow");
     ck_assert_int_ne(find_incidents()->list[0].over_wall_ms, 0);
+}
+
+static const struct incident *assert_one_incident(int64_t lasted_ms)
+{
+    const struct incidents *all = find_incidents();
+    ck_assert_uint_eq(all->count, 1);
+    ck_assert_int_eq(all->list[0].over_wall_ms - all->list[0].seen_wall_ms, lasted_ms);
+    return &all->list[0];
+}
+
+/* The second row has the journal of a release. */
+TEST(an_incident_ends_when_the_backend_returns, ALONE, .rows = 2)
+{
+    play.feed.machine.core->rules = _i == 0 ? RULES_HEALTH : RULES_HEALTH - 1;
+    play.at_ms += MINUTE_MS;
+    play_request(&play, EPHOR__VERB__PAUSE_OBJECT, "web", "n2");
+    play_opinion(&play, WEB_ON_N1, STATE_CRITICAL, "HTTP 503");
+    for (int minute = 0; minute < 3; minute++) {
+        while (play_outcome(&play, RESULT_FAILED))
+            continue;
+        play.at_ms += MINUTE_MS;
+    }
+    play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+    ck_assert_int_ne(assert_one_incident(INT64_C(3) * MINUTE_MS)->decided_wall_ms, 0);
+    play.feed.machine.core->rules = RULES_HEALTH;
+    play.at_ms += MINUTE_MS;
+    play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+    assert_one_incident(INT64_C(3) * MINUTE_MS);
+}
+
+TEST(an_incident_lasts_while_the_address_is_gone, ALONE)
+{
+    play.at_ms += MINUTE_MS;
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    play_reach(&play, "n1", false, "silent");
+    play.at_ms += LEASE_MS;
+    play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+    play.at_ms += 68000;
+    play_request(&play, EPHOR__VERB__RESUME, "", "");
+    work();
+    ck_assert_str_eq(assert_one_incident(68000)->end, "is active on n2");
+}
+
+TEST(an_automatic_move_is_an_incident, ALONE, .rows = 2)
+{
+    play.feed.machine.core->rules = _i == 0 ? RULES_HEALTH : RULES_HEALTH - 1;
+    drain_n1();
+    ck_assert_ptr_nonnull(strstr(assert_one_incident(0)->cause, "maintenance"));
+    play_request(&play, EPHOR__VERB__MAINTENANCE_OFF, "", "n1");
+    play_request(&play, EPHOR__VERB__FAILOVER, "web", "n1");
+    ck_assert(play.feed.effects->is_accepted);
+    work();
+    ck_assert_str_eq(assert_one_incident(0)->end, "is active on n2");
+}
+
+TEST(an_incident_lasts_until_all_requests_succeed)
+{
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    judge(WEB_ON_N1, STATE_CRITICAL);
+    pass(MINUTE_MS);
+    judge(WEB_ON_N1, STATE_UNKNOWN);
+    pass(MINUTE_MS);
+    fail_partly(30);
+    pass(MINUTE_MS);
+    fail_partly(0);
+    assert_one_incident(INT64_C(3) * MINUTE_MS);
+}
+
+TEST(an_incident_ends_on_a_controller_that_missed_its_end)
+{
+    judge(WEB_IP, STATE_CRITICAL);
+    struct lines *kept = play.feed.lines;
+    play.feed.lines = lines_new(LINES_MAX);
+    restore_snapshot();
+    ck_assert(play.feed.machine.timeline.statuses[0].has_incident);
+    pass(5000);
+    judge(WEB_IP, STATE_OK);
+    lines_free(play.feed.lines);
+    play.feed.lines = kept;
+    assert_one_incident(5000);
+}
+
+TEST(an_incident_includes_the_time_without_a_leader)
+{
+    int64_t lost_ms = now_ms();
+    play.at_ms += MINUTE_MS;
+    elect(1, lost_ms);
+    break_web_for(1000);
+    assert_one_incident(MINUTE_MS - LEASE_MS + 1000);
 }
 
 /* ---------------------------------------------------------------- forecasts */

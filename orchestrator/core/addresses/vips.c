@@ -12,6 +12,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/rules/dependencies.h"
 
@@ -243,11 +244,7 @@ bool vip_any_is_strict(const struct core *core, int32_t service)
 
 bool vip_is_down(const struct core *core, const struct vip *vip)
 {
-    for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
-        if (check_vote(core_check(core, i)) == STATE_CRITICAL &&
-            !site_excuses_check(core, core_check(core, i)))
-            return true;
-    return false;
+    return health_find_failed_vip_check(core, vip) != NONE;
 }
 
 int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)

@@ -223,6 +223,8 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
                     s->from == NONE ? "it" : "from ",
                     s->from == NONE ? "" : core_node_of(core, s->from)->name, why, cause,
                     rule_name(cause));
+    if (target != s->from && target != NONE && !s->is_observed)
+        journal_mark(effects, DECIDED_MOVE);
     if (s->is_observed) {
         observe(core, service);
     } else if (service_settings(s)->before_timeout_ms > 0 && target != NONE) {

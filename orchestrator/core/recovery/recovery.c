@@ -22,6 +22,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -199,7 +200,8 @@ static enum state state_of_service(const struct core *core, int32_t service)
     }
     if (replication_takes_no_writes(core, service))
         return STATE_CRITICAL;
-    enum state active = core_member(core, s->active)->verdict;
+    enum state active =
+        health_state(health_of_member(core, s->active), core_member(core, s->active)->verdict);
     return active == STATE_OK ? state : active;
 }
 

@@ -42,6 +42,8 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
     journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
                 "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
                 RULE_RESTART_FIRST, more->tries, of, verdict_explain_member(core, member, text));
+    if (!s->is_observed)
+        journal_mark(effects, DECIDED_RESTART);
 }
 
 static void end_restart(struct core *core, int32_t member, enum severity severity, const char *text,

@@ -1,10 +1,25 @@
 #include "orchestrator/core/rules/common_cause.h"
 
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/health.h"
 
 enum { DEPTH_MAX = 16 }; /* of parents of parents: no network is that deep */
+enum { RECONNECT_MS = 15000 }; /* An actor has tried to log in again by then. */
 
 /* ---------------------------------------------------------------- rule 31 */
+
+bool common_cause_is_down(const struct core *core, int32_t parent)
+{
+    if (core->rules < RULES_HEALTH)
+        return core_node(core, parent)->verdict == STATE_CRITICAL;
+    return health_of_node(core, parent).serving == SERVING_NO;
+}
+
+void common_cause_note_return(struct core *core, int32_t node)
+{
+    if (core->rules >= RULES_HEALTH && core_node(core, node)->is_parent)
+        core_node(core, node)->parent_back_ms = core->at_ms;
+}
 
 bool common_cause_is_hidden(const struct core *core, int32_t node)
 {
@@ -12,7 +27,7 @@ bool common_cause_is_hidden(const struct core *core, int32_t node)
     if (n->parents[0] == NONE || n->reach == REACH_UP)
         return false;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++)
-        if (core_node(core, n->parents[i])->verdict != STATE_CRITICAL)
+        if (!common_cause_is_down(core, n->parents[i]))
             return false;
     return true;
 }
@@ -41,22 +56,37 @@ static bool is_way_open(const struct core *core, const struct node *node)
     return false;
 }
 
-int64_t common_cause_known_ms(const struct core *core, int32_t node)
+static int64_t parents_judged_ms(const struct core *core, const struct node *n)
 {
-    const struct node *n = core_node(core, node);
     uint32_t judged_ms = 0;
     if (n->parents[0] == NONE || is_way_open(core, n))
         return 0;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++) {
         const struct node *parent = core_node(core, n->parents[i]);
-        if (parent->verdict == STATE_CRITICAL)
+        uint32_t needs_ms = parent->judged_ms == 0 && core->rules >= RULES_HEALTH
+                                ? parent->silence_judged_ms
+                                : parent->judged_ms;
+        if (common_cause_is_down(core, n->parents[i]))
             continue;
-        if (parent->judged_ms == 0)
+        if (needs_ms == 0)
             return 0; /* nothing tells that it fails, so nothing is hidden */
-        if (parent->judged_ms > judged_ms)
-            judged_ms = parent->judged_ms;
+        if (needs_ms > judged_ms)
+            judged_ms = needs_ms;
     }
     return judged_ms == 0 ? 0 : n->reach_since_ms + judged_ms;
+}
+
+/* A parent answers its ping sooner than the logins behind it work again. */
+int64_t common_cause_known_ms(const struct core *core, int32_t node)
+{
+    const struct node *n = core_node(core, node);
+    int64_t known_ms = parents_judged_ms(core, n);
+    for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++) {
+        int64_t back_ms = core_node(core, n->parents[i])->parent_back_ms;
+        if (back_ms > n->reach_since_ms && back_ms + RECONNECT_MS > known_ms)
+            known_ms = back_ms + RECONNECT_MS;
+    }
+    return known_ms;
 }
 
 int32_t common_cause_node(const struct core *core, int32_t node)

@@ -7,12 +7,16 @@
 
 bool node_has_parent(const struct node *node, int32_t parent);
 
+/* Does this parent count as down under the rules that the cluster follows? */
+bool common_cause_is_down(const struct core *core, int32_t parent);
+void common_cause_note_return(struct core *core, int32_t node);
+
 /* Is this node out of sight while all its parents are down? Then nobody knows whether it is well.
  */
 bool common_cause_is_hidden(const struct core *core, int32_t node);
 
 /* A node that is out of reach: when it will be known at the latest whether it is hidden, for its
- * parents may have failed with it and were not judged yet. 0: nothing speaks for that. */
+ * parents may have failed with it and were not judged yet, or have only just returned. 0: nothing speaks for that. */
 int64_t common_cause_known_ms(const struct core *core, int32_t node);
 
 /* Whose failure it is that this node fails: its own, or that of a parent behind which it is hidden.

@@ -144,6 +144,10 @@ static void visit_node(struct visit *v, struct node *node)
         visit_u8(v, &node->keeping, KEEPING_UNSEEN + 1);
         visit_bool(v, &node->hosts_leader);
     }
+    if (v->version >= VERSION_HEALTH) {
+        visit_bool(v, &node->is_silent);
+        visit_time(v, &node->parent_back_ms);
+    }
     if (node->site != NO_SITE)
         visit_bool(v, &node->is_drained_with_site);
 }

@@ -304,6 +304,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     if (is_told) /* after what a boot means: nobody reached it then */
         core_node(core, i)->reach_by[seat - 1] = (uint8_t)reach;
     core_mark_to_diagnose(core, core_node(core, i));
+    verdict_refresh_silence(core, i);
     if (f->reach.guard != GUARD_UNTOLD && f->reach.guard != core_node(core, i)->guard) {
         core_node(core, i)->guard = f->reach.guard;
         stale_node(core, i);

@@ -1,62 +1,215 @@
 #include "orchestrator/core/verdicts/health.h"
 
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/tally.h"
 
-static enum serving serving_of(enum state state)
+enum { PARTLY_MAX_PERCENT = 99 };
+
+static struct health judge(enum state vote, int32_t check)
 {
-    if (state == STATE_CRITICAL)
-        return SERVING_NO;
-    return state == STATE_UNKNOWN ? SERVING_UNMEASURED : SERVING_YES;
+    if (vote == STATE_CRITICAL)
+        return (struct health){SERVING_NO, 0, check};
+    if (vote == STATE_UNKNOWN)
+        return (struct health){SERVING_UNMEASURED, 0, check};
+    return (struct health){SERVING_YES, 0, NONE};
 }
 
-static struct health worse_of(struct health a, struct health b)
+static struct health judge_share(uint64_t percent, int32_t check)
 {
-    if (a.serving != b.serving)
-        return a.serving > b.serving ? a : b;
-    return a.failing_percent >= b.failing_percent ? a : b;
+    uint8_t limited = percent < PARTLY_MAX_PERCENT ? (uint8_t)percent : PARTLY_MAX_PERCENT;
+    return percent == 0 ? judge(STATE_OK, NONE) : (struct health){SERVING_PARTLY, limited, check};
 }
 
 struct health health_of_check(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
-    enum serving serving = serving_of(check_vote(check));
-    uint8_t percent = core_check_more(core, check)->failing_percent;
-    if (serving == SERVING_YES && percent > 0)
-        return (struct health){SERVING_PARTLY, percent, i};
-    return (struct health){serving, 0, serving == SERVING_YES ? NONE : i};
+    struct health health = judge(check_vote(check), i);
+    return health_serves(health) ? judge_share(core_check_more(core, check)->failing_percent, i)
+                                 : health;
 }
 
-static struct health health_of_checks(const struct core *core, int32_t first)
+/* Other checks only inform, for example about a disk. One on probation may be mistyped. */
+static bool measures_serving(const struct core *core, const struct check *check)
 {
-    struct health health = {SERVING_YES, 0, NONE};
-    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->failover)
-            health = worse_of(health, health_of_check(core, i));
-    return health;
+    if (check->probation != PROBATION_NONE && !check->asks_holder)
+        return false;
+    if (check->scope == SCOPE_VIP)
+        return !site_excuses_check(core, check);
+    return check->failover || (check->scope == SCOPE_NODE && check->is_ping);
 }
 
-/* A check without `failover` starts no action, but its silence is evidence like any other. */
+/* The checks of a target mostly see the same failures, so their shares are not added up. */
+static struct health find_largest_share(const struct core *core, int32_t first, struct health found)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
+        struct health health = health_of_check(core, i);
+        if (health.failing_percent > found.failing_percent &&
+            measures_serving(core, core_check(core, i)))
+            found = health;
+    }
+    return found;
+}
+
+static struct health judge_checks(const struct core *core, enum state verdict, int32_t first)
+{
+    struct health health = judge(verdict, NONE);
+    return health_serves(health) ? find_largest_share(core, first, health)
+                                 : judge(verdict, tally_worst(core, first));
+}
+
+/* ---------------------------------------------------------------- nodes */
+
+int32_t health_find_lost_check(const struct core *core, int32_t node)
+{
+    int32_t lost = NONE;
+    bool answers_ping = false;
+    for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        bool is_lost = check_vote(check) == STATE_CRITICAL && check->answers.lost != 0;
+        if (is_lost && check->is_ping)
+            return i;
+        if (is_lost && lost == NONE)
+            lost = i;
+        answers_ping |=
+            check->is_ping && check->answers.lost == 0 && health_serves(health_of_check(core, i));
+    }
+    return answers_ping ? NONE : lost;
+}
+
+bool health_awaits_results(const struct core *core, int32_t node)
+{
+    struct ground g = survey_ground(core, node);
+    if (g.hear != 0 || g.ssh_up != 0)
+        return false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
+        if (!core_check(core, i)->is_known)
+            return true;
+    return false;
+}
+
+/* This runs for every opinion, so it avoids survey_ground, which may read all checks of a node. */
+bool health_judge_silence(const struct core *core, int32_t i)
+{
+    const struct node *node = core_node(core, i);
+    int32_t asked = 0, lost = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        if (!survey_counts(core, seat))
+            continue;
+        if (node->reach_by[seat - 1] == REACH_UP)
+            return false;
+        asked += node->lost_checks[seat - 1].asked;
+        lost += node->lost_checks[seat - 1].lost;
+    }
+    if (asked > 0)
+        return lost == asked || health_find_lost_check(core, i) != NONE;
+    struct ground g = survey_ground(core, i);
+    return survey_is_dead(&g) || (node->is_silent && health_awaits_results(core, i));
+}
+
+bool health_is_silent(const struct core *core, int32_t node)
+{
+    return core->rules >= RULES_HEALTH ? core_node(core, node)->is_silent
+                                       : health_judge_silence(core, node);
+}
+
 struct health health_of_node(const struct core *core, int32_t node)
 {
-    int32_t first = core_node(core, node)->checks;
-    struct health health = health_of_checks(core, first);
-    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
-        if (core_check(core, i)->answers.lost != 0 && survey_ground(core, node).ssh_up == 0)
-            health = worse_of(health, health_of_check(core, i));
-    return health;
+    const struct node *n = core_node(core, node);
+    if (n->verdict != STATE_CRITICAL && health_is_silent(core, node))
+        return judge(STATE_CRITICAL, health_find_lost_check(core, node));
+    return judge_checks(core, (enum state)n->verdict, n->checks);
 }
 
+/* ---------------------------------------------------------------- members */
+
+static bool has_passing_check(const struct core *core, const struct member *m)
+{
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        if (health_serves(health_of_check(core, i)))
+            return true;
+    return false;
+}
+
+/* A passing check outweighs the silence of the node, because a firewall may drop only pings. */
 struct health health_of_member(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
-    struct health own = health_of_checks(core, m->checks);
-    bool is_node_down = core_node(core, m->node)->verdict == STATE_CRITICAL;
-    return is_node_down ? worse_of(own, health_of_node(core, m->node)) : own;
+    const struct node *node = core_node(core, m->node);
+    bool is_node_down = (node->verdict == STATE_CRITICAL && m->verdict == STATE_CRITICAL) ||
+                        (node->is_silent && !has_passing_check(core, m));
+    if (is_node_down && tally_checks(core, m->checks).state != STATE_CRITICAL)
+        return health_of_node(core, m->node);
+    return judge_checks(core, (enum state)m->verdict, m->checks);
 }
 
+/* ---------------------------------------------------------------- services */
+
+int32_t health_find_failed_vip_check(const struct core *core, const struct vip *vip)
+{
+    for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
+        if (check_vote(core_check(core, i)) == STATE_CRITICAL && measures_serving(core, core_check(core, i)))
+            return i;
+    return NONE;
+}
+
+static int32_t find_failed_check(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if ((s->active == NONE || s->active == i) && !health_serves(health_of_member(core, i)))
+            return health_of_member(core, i).check;
+    int32_t check = NONE;
+    for (int32_t i = s->vips; i != NONE && check == NONE; i = core_vip(core, i)->next)
+        check = health_find_failed_vip_check(core, core_vip(core, i));
+    return check;
+}
+
+/* With NONE for the node, this adds up all addresses. */
+static uint64_t sum_load(const struct core *core, const struct service *s, int32_t node)
+{
+    uint64_t load = 0;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (node == NONE || core_vip(core, i)->holder == node)
+            load += core_vip(core, i)->load;
+    return load;
+}
+
+/* Clients follow the addresses, also to a failed member. Without addresses, a load balancer divides
+ * them among the members that serve. */
+static struct health judge_spread(const struct core *core, const struct service *s)
+{
+    bool has_vips = s->vips != NONE && !s->is_observed;
+    uint64_t failing = 0, all = 0;
+    int32_t check = NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        struct health health = health_of_member(core, i);
+        uint64_t percent = has_vips && health.serving == SERVING_NO ? 100 : health.failing_percent;
+        uint64_t weight = has_vips && percent > 0 ? sum_load(core, s, m->node) : m->capacity;
+        all += health_serves(health) ? m->capacity : 0;
+        failing += percent * weight;
+        if (check == NONE && failing > 0)
+            check = health.check;
+    }
+    if (has_vips && failing > 0)
+        all = sum_load(core, s, NONE);
+    return judge_share(all == 0 ? 0 : (failing + all / 2) / all, check);
+}
+
+/* The verdict of a service already combines its active member, its addresses and its data. */
 struct health health_of_service(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    struct health health = {serving_of((enum state)s->verdict), 0, NONE};
-    return s->active == NONE ? health : worse_of(health_of_member(core, s->active), health);
+    struct health health = judge((enum state)s->verdict, NONE);
+    if (!health_serves(health))
+        return judge((enum state)s->verdict, find_failed_check(core, s));
+    if (core->rules < RULES_HEALTH)
+        return health;
+    if (s->is_spread)
+        health = judge_spread(core, s);
+    else if (s->active != NONE)
+        health = find_largest_share(core, core_member(core, s->active)->checks, health);
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        health = find_largest_share(core, core_vip(core, i)->checks, health);
+    return health;
 }

@@ -24,4 +24,29 @@ static inline bool health_serves(struct health health)
     return health.serving == SERVING_YES || health.serving == SERVING_PARTLY;
 }
 
+/* Returns the state that users see of an object with this health and verdict. */
+static inline enum state health_state(struct health health, enum state verdict)
+{
+    if (health.serving == SERVING_NO)
+        return STATE_CRITICAL;
+    return health.serving == SERVING_PARTLY && verdict == STATE_OK ? STATE_WARNING : verdict;
+}
+
+/* Returns a check which shows that clients cannot use this address, or NONE. */
+int32_t health_find_failed_vip_check(const struct core *core, const struct vip *vip);
+
+/* A node is silent if no controller can log in, and one of its own checks or all checks on it get
+ * no answer. Checks without `failover` count, too, so silence alone must not start an action.
+ * verdict.c stores the result of health_judge_silence, and everything else asks health_is_silent. */
+bool health_is_silent(const struct core *core, int32_t node);
+bool health_judge_silence(const struct core *core, int32_t node);
+
+/* Returns a check of the node itself that gets no answer, or NONE. A filtered port of a node that
+ * answers pings does not count. */
+int32_t health_find_lost_check(const struct core *core, int32_t node);
+
+/* Is there no sign of life, while results are missing? A restarted controller has forgotten its
+ * opinions, which does not bring a node back. */
+bool health_awaits_results(const struct core *core, int32_t node);
+
 #endif

@@ -15,6 +15,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
@@ -303,14 +304,31 @@ static void report_check(struct core *core, int32_t i, const char *answer, struc
     check->told = (uint8_t)state;
 }
 
+void verdict_refresh_silence(struct core *core, int32_t i)
+{
+    struct node *node = core_node(core, i);
+    if (core->rules < RULES_HEALTH || health_judge_silence(core, i) == node->is_silent ||
+        !core_is_gathered(core, NULL, NULL))
+        return;
+    node->is_silent = !node->is_silent;
+    if (!node->is_silent)
+        common_cause_note_return(core, i);
+    core_mark_to_diagnose(core, node);
+    stale_node(core, i);
+    stale_behind(core, i);
+}
+
 static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
 {
     struct node *node = core_node(core, i);
     struct tally tally = tally_checks(core, node->checks);
     bool is_changed = tally.state != node->verdict;
+    verdict_refresh_silence(core, i);
     if (is_changed) {
-        if (node->verdict == STATE_CRITICAL)
+        if (node->verdict == STATE_CRITICAL) {
             evidence_expire_node(core, i, true);
+            common_cause_note_return(core, i);
+        }
         core->critical_nodes -= node->verdict == STATE_CRITICAL;
         core->critical_nodes += tally.state == STATE_CRITICAL;
         node->verdict = (uint8_t)tally.state;
@@ -444,6 +462,9 @@ static void refresh_target(struct core *core, const struct check *check, struct 
     if (check->scope == SCOPE_VIP) {
         stale_service(core, core_vip(core, check->target)->service);
     } else if (check->scope == SCOPE_MEMBER) {
+        verdict_refresh_silence(core, survey_node(core, check));
+        if (core_node_of(core, check->target)->is_silent) /* Any check may be a sign of life. */
+            stale_service(core, core_member(core, check->target)->service);
         refresh_member(core, check->target, effects);
     } else if (refresh_node(core, check->target, effects)) {
         int32_t i = core_node(core, check->target)->members;

@@ -44,8 +44,8 @@ static bool is_wanted(const struct ctl *ctl, const char *object)
 
 static void count(struct run *run, const struct compared_decision *d)
 {
-    bool moves = text_starts_with(d->line.text, "move ");
-    bool restarts = text_starts_with(d->line.text, "restart ");
+    bool moves = d->line.decided == DECIDED_MOVE;
+    bool restarts = d->line.decided == DECIDED_RESTART;
     run->counts[d->compared]++;
     if (d->compared != COMPARED_NEW) {
         run->made.moves += moves;

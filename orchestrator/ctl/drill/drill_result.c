@@ -15,6 +15,7 @@ static json_t *steps_of(const struct drill *d, uint32_t i, const json_t *status,
                         const json_t *journal)
 {
     json_t *steps = json_array();
+    size_t count = SIZE_MAX;
     int64_t end = i + 1 < d->way_count ? d->ways[i + 1].after : INT64_MAX;
     FOR_EACH_JSON (line, json_object_get(journal, "lines")) {
         int64_t index = json_integer_value(json_object_get(line, "index"));
@@ -24,9 +25,11 @@ static json_t *steps_of(const struct drill *d, uint32_t i, const json_t *status,
             !(is_request || line_is_about(line, status, d->service)))
             continue;
         json_array_append(steps, line);
-        if (line_is_of(line, "service") && text_starts_with(text, "is active on"))
-            break;
+        if (line_is_of(line, "service") && strcmp(json_text(line, "severity"), "info") == 0)
+            count = json_array_size(steps);
     }
+    while (json_array_size(steps) > count) /* The last such line ends the move. */
+        json_array_remove(steps, count);
     return steps;
 }
 

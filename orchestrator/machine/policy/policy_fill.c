@@ -7,6 +7,8 @@
 #include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/machine/policy/policy_sites.h"
 
+#include <string.h>
+
 /* Bytes of the names of all parts of a kind, terminated. */
 static uint32_t names_size(const struct packed_policy *p, uint32_t number)
 {
@@ -114,6 +116,7 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
 {
     to->confirm = from->confirm;
     to->asks_holder = from->kind == EPHOR__CHECK_KIND__HOLDER;
+    to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
     to->agree = (uint8_t)from->agree;
     to->agree_count = (uint16_t)from->agree_count;
     to->vantage = (uint8_t)from->vantage;
@@ -131,13 +134,20 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
     to->hash = policy_check_hash(from);
 }
 
+static bool may_be_lost(const Ephor__Check *check)
+{
+    return check->kind == EPHOR__CHECK_KIND__PLUGIN || check->kind == EPHOR__CHECK_KIND__TCP ||
+           check->kind == EPHOR__CHECK_KIND__HTTP || check->kind == EPHOR__CHECK_KIND__TALK;
+}
+
 /* Asked again and again until `fall` answers say so, each of which may take all of its time. */
 static void fill_judged(const Ephor__Check *from, struct node *node)
 {
     uint64_t ms = (uint64_t)from->fall * ((uint64_t)from->timeout_ms + from->retry_ms);
     ms = ms < JUDGED_MAX_MS - JUDGED_SLACK_MS ? ms + JUDGED_SLACK_MS : JUDGED_MAX_MS;
-    if (ms > node->judged_ms)
-        node->judged_ms = (uint32_t)ms;
+    uint32_t *judged_ms = from->failover ? &node->judged_ms : &node->silence_judged_ms;
+    if (ms > *judged_ms)
+        *judged_ms = (uint32_t)ms;
 }
 
 static bool fill_checks(const struct packed_policy *p, struct core *core, int32_t first)
@@ -151,7 +161,7 @@ static bool fill_checks(const struct packed_policy *p, struct core *core, int32_
         to->failover = from->failover;
         to->target = (int32_t)from->target;
         fill_rules(from, to);
-        if (to->scope == SCOPE_NODE && to->failover)
+        if (to->scope == SCOPE_NODE && (to->failover || may_be_lost(from)))
             fill_judged(from, core_node(core, to->target));
     }
     return policy_walk_close(&walk);

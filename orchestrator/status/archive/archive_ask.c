@@ -75,12 +75,16 @@ static void write_changes(struct query *q)
     jsonw_array(&q->w, "changes");
     while (query_next(q, s)) {
         uint8_t state = query_state(s, 3);
+        struct change change = {.state = state};
+        batch_read_planned(&change, sqlite3_column_int(s, 4));
         jsonw_object(&q->w, NULL);
         query_write_time(&q->w, "at", sqlite3_column_int64(s, 0));
         jsonw_text(&q->w, "kind", query_kind_name(sqlite3_column_int(s, 1)));
         jsonw_text(&q->w, "object", query_text(s, 2));
         jsonw_text(&q->w, "state", state == PAST_GONE ? "gone" : state_name((enum state)state));
-        jsonw_bool(&q->w, "planned", sqlite3_column_int(s, 4) != 0);
+        jsonw_bool(&q->w, "planned", change.is_planned);
+        if (change.failing_percent > 0)
+            jsonw_int(&q->w, "failing_percent", change.failing_percent);
         jsonw_text(&q->w, "holder", (const char *)sqlite3_column_text(s, 5));
         jsonw_object_end(&q->w);
     }

@@ -21,7 +21,22 @@ struct batch_change {
     uint64_t holder; /* the id of a node; 0: none */
     uint8_t state;   /* of struct change */
     bool is_planned;
+    uint8_t failing_percent;
 };
+
+/* The column "planned" of a change has that flag in its lowest bit, and the failing percentage
+ * above it. With another column, the releases could not use the file after a downgrade. */
+static inline int batch_write_planned(const struct batch_change *change)
+{
+    return change->failing_percent * 2 + change->is_planned;
+}
+
+static inline void batch_read_planned(struct change *change, int column)
+{
+    bool is_partly = change->state == STATE_WARNING && column > 0 && column / 2 < 100;
+    change->is_planned = column % 2 != 0;
+    change->failing_percent = is_partly ? (uint8_t)(column / 2) : 0;
+}
 
 struct batch_runs { /* of one check in a time of RUNS_S */
     uint64_t object;

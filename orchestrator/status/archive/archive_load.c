@@ -53,8 +53,8 @@ static void read_changes(struct reader *r, sqlite3_stmt *s, int64_t object, int6
         int state = sqlite3_column_int(s, 1);
         struct change change = {
             .wall_ms = sqlite3_column_int64(s, 0),
-            .state = (uint8_t)(state < 0 || state > PAST_GONE ? STATE_UNKNOWN : state),
-            .is_planned = sqlite3_column_int(s, 2) != 0};
+            .state = (uint8_t)(state < 0 || state > PAST_GONE ? STATE_UNKNOWN : state)};
+        batch_read_planned(&change, sqlite3_column_int(s, 2));
         const char *name = (const char *)sqlite3_column_text(s, 3);
         if (name != NULL)
             change.holder = archive_holder(r->to, name);

@@ -1,4 +1,6 @@
 /* The past of each object in memory, and how a change is added to it. */
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
@@ -86,10 +88,16 @@ static struct change look_at_vip(struct archive *archive, const struct core *cor
     const struct vip *vip = core_vip(core, i);
     if (vip->is_retired || vip->service == NONE)
         return (struct change){.state = PAST_GONE};
-    if (vip->phase == VIP_HELD)
+    if (vip->phase == VIP_HELD && !vip_is_missing(core, vip))
         return (struct change){.holder = holder_of(archive, core, vip->holder)};
     bool is_unused = core_service(core, vip->service)->is_observed || site_vip_is_unused(core, vip);
     return (struct change){.state = is_unused ? STATE_UNKNOWN : STATE_CRITICAL};
+}
+
+static struct change change_of(struct health health, uint8_t verdict)
+{
+    return (struct change){.state = (uint8_t)health_state(health, (enum state)verdict),
+                           .failing_percent = health.failing_percent};
 }
 
 /* What an object is now. */
@@ -103,18 +111,19 @@ static struct change look_at(struct archive *archive, const struct machine *mach
         c = look_at_vip(archive, core, object.vip = i);
     } else if (kind == ARCHIVE_SERVICE) {
         const struct service *s = core_service(core, object.service = i);
-        c.state = s->verdict;
+        c = change_of(health_of_service(core, i), s->verdict);
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {
-        c.state = core_node(core, object.node = i)->verdict;
+        /* The share of a node includes its outages, which are already counted. */
+        c.state = change_of(health_of_node(core, i), core_node(core, object.node = i)->verdict).state;
     } else if (kind == ARCHIVE_CHECK) {
         c.state = core_check(core, object.check = i)->verdict;
     } else {
-        c.state = core_member(core, object.member = i)->verdict;
+        c = change_of(health_of_member(core, i), core_member(core, object.member = i)->verdict);
     }
     c.is_planned =
-        c.state == STATE_CRITICAL && timeline_is_planned(machine, object, archive->wall_ms);
+        (c.state == STATE_CRITICAL || c.failing_percent > 0) && timeline_is_planned(machine, object, archive->wall_ms);
     return c;
 }
 

@@ -11,8 +11,7 @@ struct counter { /* walks through the changes of one object */
     struct tally *tally;
     struct tallies *list; /* that outages are added to; NULL: they are only counted */
     int kind;
-    uint8_t state;
-    bool is_planned;
+    struct change change;
     int64_t at_ms;     /* up to which it has counted */
     int64_t outage_ms; /* of the one that lasts; what was planned does not count */
 };
@@ -28,12 +27,10 @@ static void count_until(struct counter *c, int64_t until_ms)
 {
     struct tally *t = c->tally;
     int64_t lasted_ms = query_watched(c->q, c->kind, c->at_ms, until_ms);
-    t->shares.state_ms[c->state] += lasted_ms;
-    if (c->state != STATE_CRITICAL) {
+    shares_add(&t->shares, &c->change, lasted_ms);
+    if (c->change.state != STATE_CRITICAL) {
         c->outage_ms = lasted_ms > 0 ? 0 : c->outage_ms;
-    } else if (c->is_planned) {
-        t->shares.planned_ms += lasted_ms;
-    } else if (lasted_ms > 0) {
+    } else if (!c->change.is_planned && lasted_ms > 0) {
         bool is_new = c->outage_ms == 0;
         t->outages += is_new;
         c->outage_ms += lasted_ms;
@@ -60,7 +57,7 @@ static struct tally tally_object(struct query *q, sqlite3_stmt *changes, int kin
                         .tally = &tally,
                         .list = list,
                         .kind = kind,
-                        .state = PAST_GONE,
+                        .change.state = PAST_GONE,
                         .at_ms = period.from_ms};
     sqlite3_bind_int64(changes, 1, object);
     sqlite3_bind_int64(changes, 2, period.from_ms);
@@ -69,8 +66,8 @@ static struct tally tally_object(struct query *q, sqlite3_stmt *changes, int kin
         int64_t at_ms = sqlite3_column_int64(changes, 0);
         if (at_ms > c.at_ms)
             count_until(&c, at_ms);
-        c.state = query_state(changes, 1);
-        c.is_planned = sqlite3_column_int(changes, 2) != 0;
+        c.change.state = query_state(changes, 1);
+        batch_read_planned(&c.change, sqlite3_column_int(changes, 2));
     }
     count_until(&c, period.until_ms);
     sqlite3_reset(changes);

@@ -82,7 +82,7 @@ static void write_changes(struct writer *w, const struct batch *batch)
         number(w, 1, (int64_t)change->object);
         number(w, 2, change->wall_ms);
         number(w, 3, change->state);
-        number(w, 4, change->is_planned);
+        number(w, 4, batch_write_planned(change));
         if (change->holder == 0)
             sqlite3_bind_null(w->statement, 5);
         else

@@ -1,5 +1,6 @@
 /* A change is one number: 42 bits of time (until the year 2109), 3 of state (from 1, so that it is
- * never 0), 1 planned, 18 holder.
+ * never 0), 1 planned, 18 holder. With the state PARTLY, the upper 7 bits of the holder are the
+ * failing percentage.
  * What was before the changes that are kept is added up in pieces of six hours, for a month. */
 #include "orchestrator/status/archive/past.h"
 
@@ -7,6 +8,7 @@
 #include <string.h>
 
 enum { HOLDER_BITS = 18, STATE_BITS = 3, STATE_MASK = (1 << STATE_BITS) - 1 };
+enum { PARTLY = PAST_GONE + 1, PARTLY_HOLDERS = 1 << 11 };
 enum { PIECES = 128 };
 static const int64_t WALL_MAX_MS = (INT64_C(1) << 42) - 1;
 static const int64_t PIECE_MS = INT64_C(6) * 3600 * 1000;
@@ -108,17 +110,27 @@ int64_t known_within(const struct known *known, int64_t from_ms, int64_t until_m
 static uint64_t pack(const struct change *c)
 {
     uint32_t holder = c->holder > HOLDER_MAX ? 0 : c->holder;
+    bool is_partly = c->state == STATE_WARNING && c->failing_percent > 0;
+    uint64_t state = is_partly ? PARTLY : c->state;
+    if (is_partly)
+        holder = (uint32_t)c->failing_percent * PARTLY_HOLDERS + (holder < PARTLY_HOLDERS ? holder : 0);
     return (uint64_t)c->wall_ms << (HOLDER_BITS + 1 + STATE_BITS) |
-           (c->state + UINT64_C(1)) << (HOLDER_BITS + 1) | (uint64_t)c->is_planned << HOLDER_BITS |
+           (state + 1) << (HOLDER_BITS + 1) | (uint64_t)c->is_planned << HOLDER_BITS |
            holder;
 }
 
 static struct change unpack(uint64_t packed)
 {
-    return (struct change){.wall_ms = (int64_t)(packed >> (HOLDER_BITS + 1 + STATE_BITS)),
+    struct change c = {.wall_ms = (int64_t)(packed >> (HOLDER_BITS + 1 + STATE_BITS)),
                            .state = (uint8_t)((packed >> (HOLDER_BITS + 1) & STATE_MASK) - 1),
                            .is_planned = (packed >> HOLDER_BITS & 1) != 0,
                            .holder = packed & HOLDER_MAX};
+    if (c.state == PARTLY) {
+        c.state = STATE_WARNING;
+        c.failing_percent = (uint8_t)(c.holder / PARTLY_HOLDERS);
+        c.holder %= PARTLY_HOLDERS;
+    }
+    return c;
 }
 
 /* NULL: there are only a few. */
@@ -161,11 +173,20 @@ bool past_newest(const struct past *past, struct change *change)
     return count > 0;
 }
 
-static uint16_t *seconds_of(struct earlier *earlier, const struct change *change)
+static void add_seconds(uint16_t *seconds, int64_t ms)
 {
-    if (change->state == STATE_CRITICAL)
-        return change->is_planned ? earlier->planned_s : earlier->critical_s;
-    return change->state == STATE_UNKNOWN ? earlier->unknown_s : earlier->well_s;
+    *seconds = (uint16_t)(*seconds + (ms + 500) / 1000);
+}
+
+static void add_to_piece(struct earlier *earlier, int64_t piece, const struct change *change, int64_t lasted_ms)
+{
+    size_t i = (size_t)(piece % PIECES);
+    struct shares s = {0};
+    shares_add(&s, change, lasted_ms);
+    add_seconds(&earlier->critical_s[i], s.state_ms[STATE_CRITICAL] - s.planned_ms);
+    add_seconds(&earlier->planned_s[i], s.planned_ms);
+    add_seconds(&earlier->unknown_s[i], s.state_ms[STATE_UNKNOWN]);
+    add_seconds(&earlier->well_s[i], s.state_ms[STATE_OK] + s.state_ms[STATE_WARNING]);
 }
 
 static void clear_piece(struct earlier *earlier, int64_t piece)
@@ -208,8 +229,7 @@ static void add_up_oldest(struct many *many, const struct known *known)
         int64_t until_ms = (piece + 1) * PIECE_MS;
         until_ms = until_ms < next.wall_ms ? until_ms : next.wall_ms;
         begin_piece(earlier, piece);
-        uint16_t *seconds = seconds_of(earlier, &oldest) + piece % PIECES;
-        *seconds = (uint16_t)(*seconds + (known_within(known, from_ms, until_ms) + 500) / 1000);
+        add_to_piece(earlier, piece, &oldest, known_within(known, from_ms, until_ms));
         from_ms = until_ms;
     }
     memmove(many->list, many->list + 1, --many->count * sizeof(many->list[0]));
@@ -240,11 +260,11 @@ bool past_add(struct past *past, const struct change *change, const struct known
     if (added.wall_ms < 0 || added.wall_ms > WALL_MAX_MS) /* a clock or a file that is wrong */
         return false;
     if (past_newest(past, &newest)) {
-        if (newest.state == added.state && newest.holder == added.holder &&
-            newest.is_planned == added.is_planned)
-            return false;
         if (added.wall_ms < newest.wall_ms)
             added.wall_ms = newest.wall_ms;
+        newest.wall_ms = added.wall_ms;
+        if (pack(&newest) == pack(&added))
+            return false;
     }
     if (past_count(past) == CHANGES_MAX)
         add_up_oldest(past->many, known);
@@ -370,13 +390,20 @@ void past_share(const struct past *past, const struct known *known, int64_t from
         struct change c = past_change(past, i);
         int64_t begin_ms = c.wall_ms > from_ms ? c.wall_ms : from_ms;
         int64_t lasted_ms = begin_ms < end_ms ? known_within(known, begin_ms, end_ms) : 0;
-        shares->state_ms[c.state] += lasted_ms;
-        shares->planned_ms += c.state == STATE_CRITICAL && c.is_planned ? lasted_ms : 0;
+        shares_add(shares, &c, lasted_ms);
         end_ms = c.wall_ms < end_ms ? c.wall_ms : end_ms;
     }
     const struct many *many = many_of(past);
     if (many != NULL && many->earlier != NULL && end_ms > from_ms)
         share_earlier(many, from_ms, until_ms, shares);
+}
+
+void shares_add(struct shares *shares, const struct change *c, int64_t lasted_ms)
+{
+    int64_t down_ms = c->state == STATE_CRITICAL ? lasted_ms : lasted_ms * c->failing_percent / 100;
+    shares->state_ms[c->state] += lasted_ms - down_ms;
+    shares->state_ms[STATE_CRITICAL] += down_ms;
+    shares->planned_ms += c->is_planned ? down_ms : 0;
 }
 
 double shares_uptime(const struct shares *shares)

@@ -19,6 +19,7 @@ struct change {
     uint8_t state;   /* enum state or PAST_GONE */
     bool is_planned; /* down, in maintenance or in a downtime */
     uint32_t holder; /* a number that the caller has given a node; 0: none */
+    uint8_t failing_percent; /* of a WARNING: So much of its time counts as CRITICAL. */
 };
 
 struct known_time {
@@ -100,6 +101,9 @@ uint32_t past_spans(const struct past *past, const struct known *known, bool las
 /* Of [from, until]: how long it was what. What was not looked at is in none of them. */
 void past_share(const struct past *past, const struct known *known, int64_t from_ms,
                 int64_t until_ms, struct shares *shares);
+
+/* Adds the time for which a change has lasted. */
+void shares_add(struct shares *shares, const struct change *change, int64_t lasted_ms);
 
 /* The part of the time that was not CRITICAL, of that in which it was known what it is; negative:
  * it was not. */

@@ -1,6 +1,7 @@
 #include "orchestrator/status/fleet/tolerance.h"
 
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
@@ -25,7 +26,7 @@ static bool tolerates_member(const struct pools *pools, int32_t member)
 {
     const struct member *m = core_member(pools->view->core, member);
     return is_spare(pools, m) &&
-           (m->verdict > STATE_WARNING || view_is_down(pools->view->core, m->node));
+           (!health_serves(health_of_member(pools->view->core, member)) || view_is_down(pools->view->core, m->node));
 }
 
 static bool tolerates_node(const struct pools *pools, int32_t node)
@@ -45,7 +46,7 @@ static bool tolerates_service(const struct pools *pools, const struct finding *f
     const struct service *s = core_service(core, f->about.service);
     bool has_failed = false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (core_member(core, i)->verdict <= STATE_WARNING)
+        if (health_serves(health_of_member(core, i)))
             continue;
         if (!tolerates_member(pools, i))
             return false;

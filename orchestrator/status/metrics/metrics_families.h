@@ -86,6 +86,8 @@ X(ephor_service_state, GAUGE, "service state", CORE, \
   "1 for the current state of the service, 0 for the others.") \
 X(ephor_service_state_code, GAUGE, "service", CORE, \
   "State of the service: 0 ok, 1 warning, 2 critical, 3 unknown.") \
+X(ephor_service_failing_ratio, GAUGE, "service", CORE, \
+  "Share of requests that fail, while the service serves only partly.") \
 X(ephor_service_healthy_members, GAUGE, "service", CORE, \
   "Members of the service that are ok.") \
 X(ephor_service_active_members, GAUGE, "service", CORE, \

@@ -2,6 +2,7 @@
 #include "orchestrator/status/public/public_status.h"
 
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/view/quorum_loss.h"
 
@@ -64,10 +65,9 @@ static enum public_state measure(const struct feed *feed, const char *name)
     quorum_loss_read(feed, &loss);
     if (service == NONE || loss.is_lost || !feed->is_linked || feed->trouble[0] != '\0')
         return PUBLIC_UNKNOWN;
-    enum state state = (enum state)core_service(feed->machine.core, service)->verdict;
-    return state == STATE_CRITICAL  ? PUBLIC_OUTAGE
-           : state == STATE_UNKNOWN ? PUBLIC_UNKNOWN
-                                    : PUBLIC_OPERATIONAL;
+    static const enum public_state states[] = {[SERVING_YES] = PUBLIC_OPERATIONAL,
+        [SERVING_PARTLY] = PUBLIC_DISRUPTED, [SERVING_UNMEASURED] = PUBLIC_UNKNOWN, [SERVING_NO] = PUBLIC_OUTAGE};
+    return states[health_of_service(feed->machine.core, service).serving];
 }
 
 static enum public_state judge(const struct public_status *status, int32_t service,

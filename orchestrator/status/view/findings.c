@@ -9,6 +9,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/view/problem_partial.h"
@@ -324,7 +325,7 @@ static void find_nodes(struct view *view)
         about.node = i;
         if (is_down && node->verdict != STATE_CRITICAL)
             add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
-                          outage_find_lost_check(core, i));
+                          health_find_lost_check(core, i));
         else if (lossy != NONE) /* A node that flaps has one problem, whether it is up or down. */
             add_of_target(view, FINDING_NODE, (enum state)core_check(core, lossy)->verdict, about, lossy);
         else if (node->verdict != STATE_OK && !awaits_first_result(core, node))

@@ -3,16 +3,14 @@
 
 #include "orchestrator/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+enum { SOON_MS = 10000 }; /* Within this time, one event is taken for the result of another. */
 
 static bool is_of(const struct line *line, enum event event)
 {
     return strcmp(line->event, event_name(event)) == 0;
-}
-
-static bool says(const struct line *line, const char *text)
-{
-    return strstr(line->text, text) != NULL;
 }
 
 /* The service that a line is about: itself, one of its members or addresses. NONE: none is. */
@@ -47,42 +45,10 @@ bool incidents_has(const struct view *view, const struct incident *incident,
            (service_of(view->core, line) == incident->service || is_common(line));
 }
 
-static bool is_member(const char *object)
-{
-    return strstr(object, " on ") != NULL;
-}
-
-/* A standby's failure is only a warning, and restarting it does not concern clients either. */
-static bool begins(const struct line *line)
-{
-    if (is_member(line->object))
-        return is_of(line, EVENT_MEMBER) && line->severity == SEVERITY_ERROR &&
-               text_starts_with(line->text, "is critical");
-    return (is_of(line, EVENT_DECISION) && !says(line, "(rule 4,") && !says(line, "(rule 17,")) ||
-           (is_of(line, EVENT_OUTCOME) && line->severity != SEVERITY_INFO);
-}
-
-static const char *end_of(const struct core *core, const struct incident *incident,
-                          const struct line *line)
-{
-    const struct service *s = core_service(core, incident->service);
-    bool is_decided = incident->decided_wall_ms != 0 && !s->is_observed;
-    if (is_of(line, EVENT_SERVICE) && text_starts_with(line->text, "is active on"))
-        return line->text;
-    if (is_of(line, EVENT_MEMBER) && says(line, "works again after the restart"))
-        return "works again after the restart";
-    if (is_of(line, EVENT_VIP) && says(line, "is held by") && (!is_decided || s->is_spread))
-        return line->text;
-    if (is_of(line, EVENT_MEMBER) && !is_decided &&
-        (text_starts_with(line->text, "is ok") || text_starts_with(line->text, "is warning")))
-        return "works again without an action";
-    return NULL;
-}
-
 bool incidents_need(const struct line_wish *wish, const struct line *line)
 {
     static const enum event events[] = {EVENT_MEMBER, EVENT_DECISION, EVENT_OUTCOME, EVENT_SERVICE,
-                                        EVENT_VIP};
+                                        EVENT_VIP, EVENT_INCIDENT};
     (void)wish;
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
         if (is_of(line, events[i]))
@@ -90,11 +56,36 @@ bool incidents_need(const struct line_wish *wish, const struct line *line)
     return false;
 }
 
-static struct incident *find_open(struct incidents *all, int32_t service)
+/* ---------------------------------------------------------------- the list */
+
+struct clues { /* The lines of a service that precede the record of an incident in its entry. */
+    const struct line *cause, *decision;
+};
+
+static bool is_member(const char *object)
+{
+    return strchr(object, ' ') != NULL;
+}
+
+/* A standby's failure is only a warning, and restarting it does not concern clients either. */
+static bool is_cause(const struct line *line)
+{
+    if (is_member(line->object))
+        return is_of(line, EVENT_MEMBER) && line->severity == SEVERITY_ERROR;
+    return is_of(line, EVENT_DECISION) ||
+           (is_of(line, EVENT_OUTCOME) && line->severity != SEVERITY_INFO);
+}
+
+static bool is_open(const struct incident *incident)
+{
+    return incident != NULL && incident->over_wall_ms == 0;
+}
+
+static struct incident *find_last(struct incidents *all, int32_t service)
 {
     for (uint32_t i = all->count; i > 0; i--)
         if (all->list[i - 1].service == service)
-            return all->list[i - 1].over_wall_ms == 0 ? &all->list[i - 1] : NULL;
+            return &all->list[i - 1];
     return NULL;
 }
 
@@ -108,29 +99,189 @@ static struct incident *add(struct incidents *all, int32_t service, const struct
     *incident = (struct incident){.service = service,
                                   .number = line->index,
                                   .seen_wall_ms = line->wall_ms,
+                                  .last_wall_ms = line->wall_ms,
                                   .object = line->object,
                                   .cause = line->text};
     return incident;
 }
 
+/* The clocks of the lines' authors may differ. */
+static void finish(struct incident *incident, int64_t wall_ms, const char *end)
+{
+    incident->over_wall_ms = wall_ms > incident->seen_wall_ms ? wall_ms : incident->seen_wall_ms;
+    incident->end = end;
+}
+
+static bool ends_move(const struct line *line)
+{
+    return is_of(line, EVENT_SERVICE) && line->severity == SEVERITY_INFO;
+}
+
+/* Notes the first decision, and how the last action has ended. Returns false for a line about
+ * another member than the failed one. */
+static bool follow(struct incident *open, const struct line *line)
+{
+    open->last_wall_ms = line->wall_ms;
+    if (is_cause(line)) {
+        open->end = NULL;
+        open->object = is_member(open->object) ? open->object : line->object;
+    }
+    if (is_member(line->object) && strcmp(line->object, open->object) != 0)
+        return false;
+    if (is_of(line, EVENT_DECISION)) {
+        open->decided_wall_ms = open->decided_wall_ms == 0 ? line->wall_ms : open->decided_wall_ms;
+        open->is_moving |= !is_member(line->object);
+    } else if (ends_move(line)) {
+        open->is_moving = false;
+        open->end = line->text;
+    }
+    return true;
+}
+
+/* ---------------------------------------------------------------- recorded incidents */
+
+/* A controller that catches up by a snapshot misses lines, but not the changes of services. */
+static void finish_unrecorded(struct incident *open, const struct view *view)
+{
+    const struct timeline *t = &view->feed->machine.timeline;
+    const char *name = service_name(core_service(view->core, open->service));
+    finish(open, open->last_wall_ms, "its end is not in this journal");
+    for (uint32_t i = 0; i < t->count && t->complete_from_wall_ms <= open->last_wall_ms; i++) {
+        const struct timeline_event *e = &t->events[i];
+        if (e->index > open->number && e->wall_ms >= open->last_wall_ms &&
+            e->state <= STATE_WARNING && e->failing_percent == 0 && strcmp(e->service, name) == 0) {
+            finish(open, e->wall_ms, "works again");
+            return;
+        }
+    }
+}
+
+static bool is_same_entry(const struct line *earlier, const struct line *line)
+{
+    return earlier != NULL && earlier->index == line->index;
+}
+
+static struct incident *begin(struct incidents *all, int32_t service, const struct clues *clues,
+                              const struct line *line)
+{
+    struct incident *incident = find_last(all, service);
+    if (incident == NULL || incident->number != line->index)
+        incident = add(all, service, is_same_entry(clues->cause, line) ? clues->cause : line);
+    incident->over_wall_ms = 0;
+    if (is_same_entry(clues->decision, line))
+        follow(incident, clues->decision);
+    return incident;
+}
+
+/* A failover that interrupts nothing, as in mode observe, is an incident without a duration. */
+static void read_recorded(struct incidents *all, const struct view *view, int32_t service,
+                          struct clues *clues, const struct line *line)
+{
+    struct incident *last = find_last(all, service);
+    if (is_cause(line) && !is_same_entry(clues->cause, line))
+        clues->cause = line;
+    if (is_of(line, EVENT_DECISION) && (is_cause(line) || !is_same_entry(clues->decision, line)))
+        clues->decision = line;
+    if (is_of(line, EVENT_INCIDENT) && line->severity != SEVERITY_INFO) {
+        if (is_open(last))
+            finish_unrecorded(last, view);
+        begin(all, service, clues, line);
+    } else if (is_open(last)) {
+        follow(last, line);
+        if (is_of(line, EVENT_INCIDENT))
+            finish(last, line->wall_ms, last->end == NULL ? line->text : last->end);
+    } else if (is_of(line, EVENT_DECISION) && is_cause(line)) {
+        if (last != NULL)
+            last->is_moving = false;
+        if (line->severity != SEVERITY_INFO)
+            finish(begin(all, service, clues, line), line->wall_ms, line->text);
+    } else if (last != NULL && last->is_moving && ends_move(line)) {
+        follow(last, line); /* Clients were served before the move was verified. */
+    }
+}
+
+/* Nothing is written without a leader, so the journal learns of an expired lease only after the
+ * election. */
+static void date_back(struct incidents *all, const struct core *core,
+                      const struct timeline_event *election)
+{
+    for (struct incident *i = all->list; i < all->list + all->count; i++) {
+        if (i->number < election->index || i->seen_wall_ms < election->led_until_wall_ms || i->seen_wall_ms > election->wall_ms + SOON_MS)
+            continue;
+        bool is_first = true;
+        for (const struct incident *other = all->list; other < i; other++)
+            is_first &= other->service != i->service || other->over_wall_ms <= election->led_until_wall_ms;
+        int64_t lease_ms = timeline_lease_ms(core, i->service);
+        int64_t lost_ms = election->led_until_wall_ms +
+                          (lease_ms > election->stop_lease_ms ? lease_ms : election->stop_lease_ms);
+        if (!is_first || lease_ms == 0 || lost_ms >= election->wall_ms)
+            continue;
+        i->seen_wall_ms = lost_ms < i->seen_wall_ms ? lost_ms : i->seen_wall_ms;
+        if (!is_open(i) && i->over_wall_ms < election->wall_ms)
+            i->over_wall_ms = election->wall_ms;
+    }
+}
+
+/* ---------------------------------------------------------------- before RULES_HEALTH */
+
+/* The releases have stored the rule of a decision only as a citation in its text. */
+static bool is_placement_or_request(const struct line *line)
+{
+    static const char citation[] = "(rule ";
+    const char *at = is_of(line, EVENT_DECISION) ? strstr(line->text, citation) : NULL;
+    long rule = at == NULL ? RULE_NONE : strtol(at + strlen(citation), NULL, 10);
+    return rule == RULE_PLACE || rule == RULE_OPERATOR;
+}
+
+static void read_inferred(struct incidents *all, const struct core *core, int32_t service,
+                          const struct line *line)
+{
+    const struct service *s = core_service(core, service);
+    struct incident *last = find_last(all, service);
+    if (!is_open(last) && is_cause(line) && !is_placement_or_request(line))
+        last = add(all, service, line);
+    if (last == NULL || (is_open(last) && !follow(last, line)))
+        return;
+    bool is_decided = last->decided_wall_ms != 0 && !s->is_observed;
+    bool is_good = line->severity == SEVERITY_INFO;
+    if (is_of(line, EVENT_VIP) && is_good && (s->is_spread || !is_member(last->object))) {
+        /* An address is granted and then held, so the last of these lines is the end. */
+        if ((!is_decided || s->is_spread) && (is_open(last) || line->wall_ms < last->over_wall_ms + SOON_MS))
+            finish(last, line->wall_ms, line->text);
+    } else if (is_open(last) && ends_move(line)) {
+        finish(last, line->wall_ms, line->text);
+    } else if (is_open(last) && is_of(line, EVENT_MEMBER) && !is_cause(line) &&
+               (!is_decided || (is_good && !last->is_moving))) {
+        finish(last, line->wall_ms, is_decided ? "works again after the restart" : "works again without an action");
+    }
+}
+
+/* ---------------------------------------------------------------- both */
+
 void incidents_find(struct incidents *all, const struct view *view)
 {
-    const struct lines *lines = view->lines;
+    const struct timeline *t = &view->feed->machine.timeline;
+    int64_t recorded_ms = t->incidents_from_wall_ms == 0 ? NEVER_MS : t->incidents_from_wall_ms;
+    struct clues *clues =
+        view->core == NULL ? NULL : calloc((size_t)view->core->shape.services + 1, sizeof(*clues));
     all->count = 0;
-    for (uint32_t i = 0; view->core != NULL && i < lines_count(lines); i++) {
-        const struct line *line = lines_at(lines, i);
-        int32_t service = service_of(view->core, line);
-        struct incident *open = service == NONE ? NULL : find_open(all, service);
-        if (open == NULL && service != NONE && begins(line))
-            open = add(all, service, line);
-        if (open != NULL && !is_member(open->object) && begins(line))
-            open->object = line->object;
-        if (open == NULL || (is_member(line->object) && strcmp(line->object, open->object) != 0))
-            continue;
-        if (is_of(line, EVENT_DECISION) && open->decided_wall_ms == 0)
-            open->decided_wall_ms = line->wall_ms;
-        open->end = end_of(view->core, open, line);
-        if (open->end != NULL)
-            open->over_wall_ms = line->wall_ms;
+    if (clues == NULL)
+        return;
+    for (uint32_t i = 0; i < lines_count(view->lines); i++) {
+        const struct line *line = lines_at(view->lines, i);
+        int32_t service = incidents_need(NULL, line) ? service_of(view->core, line) : NONE;
+        if (is_of(line, EVENT_INCIDENT) && line->wall_ms < recorded_ms)
+            recorded_ms = line->wall_ms; /* The log was replaced, or the clock was set back. */
+        if (service != NONE && line->wall_ms >= recorded_ms)
+            read_recorded(all, view, service, &clues[service], line);
+        else if (service != NONE)
+            read_inferred(all, view->core, service, line);
     }
+    free(clues);
+    for (struct incident *i = all->list; i < all->list + all->count; i++)
+        if (is_open(i) && t->incidents_from_wall_ms != 0 && !t->statuses[i->service].has_incident)
+            finish_unrecorded(i, view);
+    for (uint32_t i = 0; i < t->count; i++)
+        if (t->events[i].is_reported)
+            date_back(all, view->core, &t->events[i]);
 }

@@ -1,9 +1,8 @@
 /* Incidents of services, found in the lines of a view.
  *
- * One begins with the first line that says that a service fails, or that something is done about
- * it, and ends when it is active again, works again after a restart, or is well by itself. What
- * happens to a standby neither begins nor ends one. Its number is that of its first entry in the
- * log; several services may fall with the same one. */
+ * The journal records their beginning and end (machine/incident_lines.h). For the time before it
+ * did, they are inferred from other events. The number of an incident is that of its first entry in
+ * the log; several services may fall with the same one. */
 #ifndef STATUS_VIEW_INCIDENTS_H
 #define STATUS_VIEW_INCIDENTS_H
 
@@ -16,6 +15,8 @@ struct incident {
     uint64_t number;
     int64_t seen_wall_ms, decided_wall_ms, over_wall_ms; /* 0: not (yet) */
     const char *object, *cause, *end;                    /* borrowed from the lines */
+    int64_t last_wall_ms; /* of its newest line */
+    bool is_moving;       /* Ephor has decided about the whole service, and has not finished. */
 };
 
 struct incidents { /* the newest, oldest first */

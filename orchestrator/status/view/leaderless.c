@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
 
 /* The worst that was observed of a service, and where. */
 struct evidence {
@@ -25,9 +26,10 @@ static enum sighting judge_check(const struct view *view, int32_t check, int64_t
     struct observed result;
     if (!view_result(view, check, &result))
         return SIGHTING_UNKNOWN;
-    if (result.state == STATE_CRITICAL && result.attempt == 0)
+    uint8_t vote = result.state == STATE_CRITICAL && result.serves ? STATE_WARNING : result.state;
+    if (vote == STATE_CRITICAL && result.attempt == 0)
         return SIGHTING_DOWN;
-    return result.state <= STATE_WARNING && result.started_wall_ms >= from_wall_ms
+    return vote <= STATE_WARNING && result.started_wall_ms >= from_wall_ms
                ? SIGHTING_WORKS
                : SIGHTING_UNKNOWN;
 }
@@ -58,7 +60,7 @@ static enum sighting judge_member(const struct view *view, const struct member *
     enum sighting worst = SIGHTING_WORKS;
     bool is_checked = false;
     for (int32_t i = member->checks; i != NONE; i = core_check(view->core, i)->next) {
-        if (!core_check(view->core, i)->failover)
+        if (!check_has_power(core_check(view->core, i)))
             continue;
         is_checked = true;
         worst = worse(worst, judge_check(view, i, lost_wall_ms(view)));
@@ -120,9 +122,9 @@ static struct evidence judge_service(const struct view *view, int32_t service)
 static bool is_still_down(const struct view *view, int32_t service, enum sighting sighting)
 {
     int32_t member = view_failing_member(view->core, service);
-    return core_service(view->core, service)->verdict == STATE_CRITICAL &&
+    return health_of_service(view->core, service).serving == SERVING_NO &&
            (sighting != SIGHTING_WORKS || member == NONE ||
-            core_member(view->core, member)->verdict != STATE_CRITICAL);
+            health_of_member(view->core, member).serving != SERVING_NO);
 }
 
 enum state leaderless_state(const struct view *view, int32_t service)

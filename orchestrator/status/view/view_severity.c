@@ -2,6 +2,7 @@
  */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
@@ -15,10 +16,13 @@ static bool is_bad(const struct check *check)
  * object keeps its problem, and a check that fails later is a new one. */
 static bool comes_before(const struct check *a, const struct check *b)
 {
-    if (a->failover != b->failover)
-        return a->failover;
+    bool has_power = check_has_power(a);
+    if (has_power != check_has_power(b))
+        return has_power;
+    if (has_power && check_vote(a) != check_vote(b))
+        return state_is_worse(check_vote(a), check_vote(b));
     bool is_worse = state_is_worse((enum state)a->verdict, (enum state)b->verdict);
-    if (a->failover ? a->verdict != b->verdict : a->since_ms == b->since_ms)
+    if (has_power ? a->verdict != b->verdict : a->since_ms == b->since_ms)
         return is_worse;
     return a->since_ms < b->since_ms;
 }
@@ -33,13 +37,18 @@ int32_t view_main_check(const struct core *core, int32_t first)
     return found;
 }
 
+static enum state state_of_member(const struct core *core, int32_t i)
+{
+    return health_state(health_of_member(core, i), (enum state)core_member(core, i)->verdict);
+}
+
 int32_t view_failing_member(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     int32_t worst = NONE;
     enum state state = STATE_OK;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        enum state own = (enum state)core_member(core, i)->verdict;
+        enum state own = state_of_member(core, i);
         if ((s->is_spread || s->active == NONE || s->active == i) && state_is_worse(own, state)) {
             worst = i;
             state = own;
@@ -71,12 +80,12 @@ bool view_has_no_answer(const struct view *view, int32_t i)
 {
     const struct check *check = core_check(view->core, i);
     return check->verdict == STATE_UNKNOWN ||
-           (check->verdict == STATE_CRITICAL && check->answers.lost != 0);
+           (check_vote(check) == STATE_CRITICAL && check->answers.lost != 0);
 }
 
 bool view_cannot_connect(const struct view *view, int32_t i)
 {
-    if (core_check(view->core, i)->verdict != STATE_CRITICAL || view_has_no_answer(view, i))
+    if (health_of_check(view->core, i).serving != SERVING_NO || view_has_no_answer(view, i))
         return view_has_no_answer(view, i);
     struct check_views views = survey_views(view->core, i);
     return (views.by_cause[CAUSE_REFUSED] | views.by_cause[CAUSE_HUNG] |
@@ -89,6 +98,8 @@ bool view_is_improving(const struct view *view, int32_t i)
     const struct check *check = core_check(view->core, i);
     enum state verdict = (enum state)check->verdict;
     struct observed result;
+    if (health_of_check(view->core, i).serving == SERVING_PARTLY)
+        return false; /* Good results are a part of that problem. */
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(view->core, check, seat);
         enum state newest = vote_shown(o->attempts > 0 ? o->suspect : o->state, o->is_urgent);
@@ -131,7 +142,7 @@ enum state view_node_state(const struct view *view, int32_t i)
 
 enum state view_member_state(const struct view *view, int32_t i)
 {
-    enum state state = (enum state)core_member(view->core, i)->verdict;
+    enum state state = state_of_member(view->core, i);
     return view->loss.is_lost && state == STATE_OK ? STATE_UNKNOWN : state;
 }
 
@@ -183,6 +194,6 @@ bool view_is_fit(const struct view *view, int32_t i, char reason[TEXT_SIZE])
 int64_t view_state_since(const struct view *view, enum state shown, enum state verdict,
                          int64_t verdict_since_ms)
 {
-    return shown == verdict ? view_wall_ms(view, verdict_since_ms)
+    return shown == verdict || !view->loss.is_lost ? view_wall_ms(view, verdict_since_ms)
                             : view->now_wall_ms - view->loss.for_ms;
 }

@@ -1,0 +1,73 @@
+#include "orchestrator/machine/incident_lines.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/health.h"
+
+/* Clients are served again while a move is being verified. */
+static bool is_moving(const struct service *s)
+{
+    return s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING;
+}
+
+/* A service has no clients before its first start, unless that start proves to be impossible. */
+static bool is_starting(const struct core *core, const struct service *s, bool was_active)
+{
+    if (s->phase != PHASE_STEADY)
+        return s->cause == RULE_PLACE;
+    if (!s->is_spread && s->active != NONE)
+        return false;
+    bool has_failed = s->member_count == 0 || s->rule == RULE_NO_CANDIDATE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        has_failed |= s->run == RUN_EVERYWHERE && health_of_member(core, i).serving == SERVING_NO;
+    return !was_active && !has_failed;
+}
+
+static const char *explain(const struct core *core, const struct service *s, struct health health,
+                           char text[LINE_SIZE])
+{
+    text_copy(text, LINE_SIZE, "no member serves its clients");
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (vip_is_missing(core, core_vip(core, i)))
+            text_format(text, LINE_SIZE, "clients cannot reach %s", core_vip(core, i)->address);
+    if (health.check != NONE) {
+        const struct check *check = core_check(core, health.check);
+        text_format(text, LINE_SIZE, "check %s: %s", core_check_id(core, check),
+                    core_check_more(core, check)->text);
+    }
+    return text;
+}
+
+static bool note_beginning(const struct core *core, const struct service *s, struct health health,
+                           struct effects *effects)
+{
+    char text[LINE_SIZE];
+    if (health.serving == SERVING_NO)
+        journal_add(effects, SEVERITY_ERROR, EVENT_INCIDENT, service_name(s), "is critical: %s",
+                    explain(core, s, health, text));
+    else if (health.serving == SERVING_PARTLY)
+        journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
+                    "serves only partly: %s", explain(core, s, health, text));
+    else if (is_moving(s) && s->cause != RULE_OPERATOR)
+        journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
+                    "is interrupted by a move");
+    else
+        return false;
+    return true;
+}
+
+bool incident_lines_note(const struct core *core, int32_t service, bool was_open, bool was_active,
+                         struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    struct health health = health_of_service(core, service);
+    if (!was_open)
+        return !is_starting(core, s, was_active) && note_beginning(core, s, health, effects);
+    if (health.serving != SERVING_YES || is_moving(s))
+        return true;
+    journal_add(effects, SEVERITY_INFO, EVENT_INCIDENT, service_name(s), "works again%s%s",
+                s->active == NONE ? "" : " on ",
+                s->active == NONE ? "" : core_node_of(core, s->active)->name);
+    return false;
+}

@@ -1,0 +1,16 @@
+/* The journal records when an incident of a service begins and ends, in lines of EVENT_INCIDENT. A
+ * line of SEVERITY_INFO ends one, and any other begins one.
+ *
+ * An incident lasts while the service fails some or all of its clients, or is moved automatically.
+ * While the service is not measured, it neither begins nor ends. */
+#ifndef MACHINE_INCIDENT_LINES_H
+#define MACHINE_INCIDENT_LINES_H
+
+#include "orchestrator/core/core.h"
+
+/* Returns whether the service has an incident now, and writes a line if that has changed.
+ * was_active says whether it was in use before this entry. */
+bool incident_lines_note(const struct core *core, int32_t service, bool was_open, bool was_active,
+                         struct effects *effects);
+
+#endif
