@@ -389,7 +389,7 @@ paths:
       tags: [act]
       summary: Schedule a downtime, during which problems of the object cause no notifications
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, hours: {type: string, description: 'Instead of from_ms and for_ms, for a downtime that recurs every week, such as sun 02:00-04:00; also needed to end it'}, zone: {type: string, default: UTC, description: 'Of the hours, such as Europe/Berlin'}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {object: {type: string}, objects: {type: array, items: {type: string}, minItems: 1, maxItems: 1024, description: Instead of object}, label: {type: string, description: 'Instead of object, a selector of nodes and services'}, hours: {type: string, description: 'Instead of from_ms and for_ms, for a recurring downtime, such as sun 02:00-04:00, fri 18:00-mon 06:00 or second tue; also needed to end it'}, zone: {type: string, default: UTC, description: 'Of the hours, such as Europe/Berlin'}, 'on': {type: boolean, default: true}, from_ms: {type: integer, description: 'Milliseconds since 1970; by default now'}, for_ms: {$ref: '#/components/schemas/Span'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/announce:
     post:

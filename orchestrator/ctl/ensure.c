@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/zone.h"
 #include "orchestrator/config/schema/format.h"
+#include "orchestrator/machine/hours.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 
@@ -87,7 +88,8 @@ static bool has_period(const struct ctl *ctl, const json_t *downtime)
 static bool has_silence(const struct ctl *ctl, const json_t *status, const char *name)
 {
     bool is_downtime = strcmp(ctl->subcommand, "downtime") == 0;
-    const char *hours = ctl->roll.hours.count > 0 ? ctl->roll.hours.items[0] : "";
+    char normal[HOURS_TEXT_SIZE];
+    const char *hours = ctl->roll.hours.count > 0 ? hours_normalize(ctl->roll.hours.items[0], normal) : "";
     FOR_EACH_JSON (silence, json_object_get(status, "silences")) {
         if (has_text(silence, "object", name) && has_text(silence, "hours", hours) &&
             has_text(silence, "kind", "downtime") == is_downtime &&

@@ -113,9 +113,9 @@ static const struct subcommand subcommands[] = {
      ask_ack},
     {"downtime",
      "downtime OBJECT... [--at TIME] --for TIME [--reason TEXT] | --off;\n"
-     "           every week: [--hours HOURS]",
-     "suppress notifications for objects, now or in a planned period", 1, OPERANDS_MAX,
-     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT), HAS(HOURS), HAS(ENSURE)), ask_downtime},
+     "           recurring: [--hours HOURS]; instead of objects: [--label SELECTOR]",
+     "suppress notifications for objects, now or in a planned period", 0, OPERANDS_MAX,
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT), HAS(HOURS), HAS(LABEL), HAS(ENSURE)), ask_downtime},
     {"downtimes", "downtimes", "list current and planned downtimes", 0, 0,
      TAKES(HAS(OUTPUT), HAS(WATCH), HAS(CONSISTENT)), show_downtimes},
     {"public", "public VERB [ARGUMENT]...",

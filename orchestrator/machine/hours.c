@@ -2,17 +2,54 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 enum { MINUTE_MS = 60000, DAY_MINUTES = 1440, WEEK_MINUTES = 7 * DAY_MINUTES, ALL_DAYS = 127 };
 
 /* ---------------------------------------------------------------- as text */
 
+static const char *const day_names[] = {"monday", "tuesday",  "wednesday", "thursday",
+                                        "friday", "saturday", "sunday"};
+
+/* Returns how many letters of the name of a day follow its first three. */
+static size_t count_surplus(const char *word)
+{
+    size_t size = 0;
+    while (isalpha((unsigned char)word[size]))
+        size++;
+    for (int day = 0; day < 7 && size > 3; day++)
+        if (strncasecmp(word, day_names[day], size) == 0)
+            return size - 3;
+    return 0;
+}
+
+const char *hours_normalize(const char *text, char to[HOURS_TEXT_SIZE])
+{
+    size_t used = 0;
+    for (const char *at = text; *at != '\0';) {
+        bool is_in_word = used > 0 && isalnum((unsigned char)to[used - 1]);
+        size_t surplus = is_in_word ? 0 : count_surplus(at);
+        if (used + 3 >= HOURS_TEXT_SIZE)
+            return text;
+        if (*at == ' ' && !(is_in_word && isalnum((unsigned char)at[1]))) {
+            at++;
+            continue;
+        }
+        if (!is_in_word && isdigit((unsigned char)at[0]) && at[1] == ':')
+            to[used++] = '0';
+        for (int i = 0; i < (surplus > 0 ? 3 : 1); i++)
+            to[used++] = (char)tolower((unsigned char)*at++);
+        at += surplus;
+    }
+    to[used] = '\0';
+    return to;
+}
+
 /* 0 is Monday; -1: it is none. */
 static int read_day(const char *text)
 {
-    static const char names[] = "montuewedthufrisatsun";
     for (int day = 0; day < 7; day++)
-        if (strncmp(text, names + 3 * day, 3) == 0)
+        if (strncmp(text, day_names[day], 3) == 0)
             return day;
     return -1;
 }
@@ -71,6 +108,27 @@ bool hours_read(const char *text, Ephor__Hours *hours)
     }
     return *rest == '\0' ||
            (*rest == ' ' && read_minutes(rest + 1, &hours->from_minute, &hours->to_minute));
+}
+
+/* Reads "fri 18:00", and returns what follows, or NULL. */
+static const char *read_moment(const char *text, int *day, uint32_t *minute)
+{
+    *day = read_day(text);
+    return *day >= 0 && text[3] == ' ' ? read_minute(text + 4, minute) : NULL;
+}
+
+bool hours_read_span(const char *text, Ephor__Hours *hours, uint32_t *days)
+{
+    int first, last;
+    const char *rest = read_moment(text, &first, &hours->from_minute);
+    if (rest == NULL || *rest != '-' || hours->from_minute == DAY_MINUTES)
+        return false;
+    rest = read_moment(rest + 1, &last, &hours->to_minute);
+    if (rest == NULL || *rest != '\0')
+        return false;
+    hours->days = 1U << first;
+    *days = (uint32_t)(last + 7 - first) % 7;
+    return *days > 0 || hours->to_minute > hours->from_minute;
 }
 
 bool hours_are_whole(Ephor__Hours *const *hours, size_t count)

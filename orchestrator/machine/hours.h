@@ -10,9 +10,17 @@
 #include <stdint.h>
 
 enum { HOURS_MAX = 20 }; /* of one setting */
+enum { HOURS_TEXT_SIZE = 64 };
+
+/* Turns "Sunday 2:00 - 4:00" into "sun 02:00-04:00", the only spelling that the log has and that
+ * hours_read accepts. Returns `to`, or `text` itself if the result does not fit. */
+const char *hours_normalize(const char *text, char to[HOURS_TEXT_SIZE]);
 
 /* "mon-fri 08:00-18:00", "22:00-06:00" or "sat,sun". False: it is none of that. */
 bool hours_read(const char *text, Ephor__Hours *hours);
+
+/* Reads "fri 18:00-mon 06:00" as hours of Friday, and `days` as the number of midnights in them. */
+bool hours_read_span(const char *text, Ephor__Hours *hours, uint32_t *days);
 
 /* Are these out of a message what hours_read gives? */
 bool hours_are_whole(Ephor__Hours *const *hours, size_t count);

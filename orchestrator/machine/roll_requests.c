@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COMMAND_PART_SIZE = 200, HOURS_TEXT_SIZE = 64 };
+enum { COMMAND_PART_SIZE = 200 };
 
 /* ---------------------------------------------------------------- start */
 

@@ -301,22 +301,20 @@ static bool require_rules(const struct action *a, uint32_t rules)
 static bool add_recurrence(const struct action *a, struct zone *zone, Ephor__SilenceRequest *m)
 {
     char text[LINE_SIZE];
-    Ephor__Hours hours;
-    m->hours = lend(a->body.hours);
     m->zone = lend(a->body.zone[0] == '\0' ? "UTC" : a->body.zone);
     m->zone_rules = zone->rules;
-    if (!hours_read(m->hours, &hours))
+    if (recurrence_rules(m->hours) == 0)
         text_format(text, sizeof(text),
-                    "'%s' is not a time of the week: write \"sun 02:00-04:00\", \"sat,sun\" or "
-                    "\"22:00-06:00\"",
-                    m->hours);
+                    "'%s' is not a time of the week: write \"sun 02:00-04:00\", \"sat,sun\", "
+                    "\"22:00-06:00\", \"fri 18:00-mon 06:00\" or \"second tue\"",
+                    a->body.hours);
     else if (!zone_load(zone, m->zone))
         text_format(text, sizeof(text),
                     "the time zone '%s' is unknown on this controller: use a name such as "
                     "Europe/Berlin, or install tzdata",
                     m->zone);
     else
-        return require_rules(a, RULES_RECURRENCE);
+        return require_rules(a, recurrence_rules(m->hours));
     refuse(a, 400, text);
     return false;
 }
@@ -335,6 +333,8 @@ static void start_silence(struct action *a)
         return;
     }
     struct zone zone = {.count = 0};
+    char hours[HOURS_TEXT_SIZE];
+    m.hours = lend(hours_normalize(body->hours, hours));
     if (body->hours[0] != '\0' && !add_recurrence(a, &zone, &m))
         return;
     m.kind = (Ephor__SilenceKind)a->verb;

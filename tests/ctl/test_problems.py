@@ -230,6 +230,12 @@ def test_problems_are_acknowledged_by_name_filter_and_label(shop):
     claim("1 of 2 acknowledged; n1 is ok" in shop.ctl("ack", "n1", "n13"), "one that is ok")
     shop.ctl("ack", "--label", "rack=r2", "--off")
     shop.headline("16 new problems")
+    shop.ctl("downtime", "--label", "rack=r2", "--hours", "Monday - Sunday")
+    shop.headline("10 in downtime")
+    shop.ctl("downtime", "--label", "rack=r2", "--hours", "mon-sun", "--off")
+    shop.headline("16 new problems")
+    for label, refusal in (("rack=r9", "no node or service"), (" ", "has to be a selector")):
+        claim(refusal in shop.ctl("downtime", "--label", label, "--for", "1h", status=None), f"the label '{label}'")
 
 
 def test_forms_are_offered_only_with_tokens(shop):

@@ -29,8 +29,9 @@ Ephor__Hours **conf_build_hours(struct arena *arena, const struct conf_scope *sc
     CONF_EACH_TEXT(text, array)
     {
         Ephor__Hours *hours = conf_arena_take(arena, sizeof(*hours));
+        char normal[HOURS_TEXT_SIZE];
         ephor__hours__init(hours);
-        hours_read(text->text, hours);
+        hours_read(hours_normalize(text->text, normal), hours);
         list[(*count)++] = hours;
     }
     return list;

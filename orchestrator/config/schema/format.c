@@ -301,7 +301,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return "is not a percentage such as \"99.9%\": above 0, up to 100, at most four decimals";
     if (type == CONF_TYPE_STATUS && !conf_format_status(text, &from, &to))
         return "is not a status or range such as \"200\" or \"200-399\", within 100-599";
-    if (type == CONF_TYPE_HOURS && !hours_read(text, &hours))
+    char normal[HOURS_TEXT_SIZE];
+    if (type == CONF_TYPE_HOURS && !hours_read(hours_normalize(text, normal), &hours))
         return "is not a time of the week: write \"mon-fri 08:00-18:00\", \"sat,sun\" or "
                "\"22:00-06:00\"";
     return NULL;

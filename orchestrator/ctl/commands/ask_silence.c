@@ -15,6 +15,8 @@ static json_t *make_body(const struct ctl *ctl)
     else if (ctl->operand_count > 1)
         json_object_set(body, "objects", objects);
     json_decref(objects);
+    if (ctl->label != NULL)
+        json_object_set_new(body, "label", json_string(ctl->label));
     return body;
 }
 
@@ -65,6 +67,10 @@ static int ask_recurring(const struct ctl *ctl)
 int ask_downtime(const struct ctl *ctl)
 {
     int64_t from_ms = 0;
+    if ((ctl->label != NULL) == (ctl->operand_count > 0)) {
+        out_error("usage: ephorctl downtime OBJECT..., or choose objects with --label");
+        return CTL_USAGE;
+    }
     if (ctl->roll.hours.count > 0)
         return ask_recurring(ctl);
     if (!ctl->is_off && ctl->span_ms <= 0) {

@@ -4,6 +4,7 @@
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static const char *const filter_keys[] = {"all", "state", "service", "node", "label", "before_ms"};
 enum { FILTER_KEYS = sizeof(filter_keys) / sizeof(filter_keys[0]) };
@@ -78,6 +79,29 @@ static int apply_filter(const struct feed *feed, json_t *body, struct errbuf *e)
     return err;
 }
 
+/* A downtime is for objects, whether or not they have a problem. */
+static int apply_label(const struct feed *feed, json_t *body, struct errbuf *e)
+{
+    const struct core *core = feed->machine.core;
+    const char *label = json_string_value(json_object_get(body, "label"));
+    struct selector selector;
+    if (label == NULL || label[strspn(label, " ")] == '\0' || !selector_read(label, &selector))
+        return err_set(e, ERR_INVALID, "'label' has to be a selector such as \"os=linux !db\"");
+    json_t *objects = json_array();
+    for (int32_t i = 0; core != NULL && i < core_node_count(core); i++)
+        if (labels_match(feed_labels(feed), LABELLED_NODE, core_node(core, i)->name, &selector))
+            json_array_append_new(objects, json_string(core_node(core, i)->name));
+    for (int32_t i = 0; core != NULL && i < core_service_count(core); i++) {
+        const char *name = service_name(core_service(core, i));
+        if (labels_match(feed_labels(feed), LABELLED_SERVICE, name, &selector))
+            json_array_append_new(objects, json_string(name));
+    }
+    size_t count = json_array_size(objects);
+    json_object_set_new(body, "objects", objects);
+    json_object_del(body, "label");
+    return count > 0 ? ERR_OK : err_set(e, ERR_NOT_FOUND, "no node or service has these labels");
+}
+
 static int check_objects(const struct feed *feed, const json_t *objects, struct errbuf *e)
 {
     size_t count = json_array_size(objects);
@@ -96,14 +120,14 @@ static int check_objects(const struct feed *feed, const json_t *objects, struct 
     return ERR_OK;
 }
 
-int acknowledge_expand(const struct feed *feed, json_t *body, bool allows_filter, struct errbuf *e)
+int acknowledge_expand(const struct feed *feed, json_t *body, bool of_problems, struct errbuf *e)
 {
-    bool is_filtered = allows_filter && has_filter(body);
+    bool is_filtered = of_problems ? has_filter(body) : json_object_get(body, "label") != NULL;
     int ways = is_filtered + (json_object_get(body, "object") != NULL) +
                (json_object_get(body, "objects") != NULL);
     if (ways > 1)
         return err_set(e, ERR_INVALID, "use only one of 'object', 'objects' and a filter");
-    int err = is_filtered ? apply_filter(feed, body, e) : ERR_OK;
+    int err = is_filtered ? (of_problems ? apply_filter : apply_label)(feed, body, e) : ERR_OK;
     json_t *objects = json_object_get(body, "objects");
     if (err == ERR_OK && objects != NULL)
         err = check_objects(feed, objects, e);

@@ -13,6 +13,7 @@ struct roll_body { /* texts are borrowed from the JSON and the core */
     Ephor__RollRequest request;
     Ephor__RollPlan plan;
     char *hours[HOURS_MAX];
+    char hours_texts[HOURS_MAX][HOURS_TEXT_SIZE];
     char reason[TEXT_SIZE];
 };
 
