@@ -108,6 +108,7 @@ FAST_UNITS = \
 	test_opinion \
 	test_partial_failures \
 	test_other_machines \
+	test_on_call \
 	test_pages \
 	test_passive_lines \
 	test_paxos_format \

@@ -155,8 +155,10 @@ static void report_items(struct jobs *jobs, struct job *job, const struct observ
     if (!job_follow_items(jobs, job, o, &added))
         return;
     struct observation named = *o;
-    if (added != NULL)
-        text_format(named.output, sizeof(named.output), "now also %s; %s", added, o->output);
+    if (added != NULL) {
+        text_copy(named.items[0].name, sizeof(named.items[0].name), added);
+        text_format(named.output, sizeof(named.output), "%s is now affected, too; %s", added, o->output);
+    }
     keep_text(jobs, job, &named);
     job_report_opinion(jobs, job);
 }

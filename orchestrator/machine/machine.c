@@ -185,6 +185,8 @@ static void change_silence(struct machine *machine, const Ephor__Fact *fact,
     else if (fact->body_case == EPHOR__FACT__BODY_ANNOUNCE)
         announcements_apply(&machine->announcements, machine->policy, fact->announce, fact->wall_ms,
                             effects);
+    else if (fact->notification->n_rechecks > 0)
+        recheck_for_notifier(&machine->recheck, machine->core, machine->index, fact->notification);
     else
         notifications_report(&machine->notifications, fact->notification, fact->wall_ms, effects);
 }

@@ -35,6 +35,28 @@ static const char *minute_of(int64_t wall_ms, char text[40])
     return text;
 }
 
+/* Each kind has its own limit, so that downtimes cannot keep a problem from being acknowledged. */
+static const char *why_full(const struct notifications *notifications, const struct core *core,
+                            enum silence_kind kind, char text[LINE_SIZE])
+{
+    enum { DOWNTIMES_EACH = 4 };
+    uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
+    uint32_t count = notifications->silence_count;
+    const char *what = "acknowledgements and downtimes";
+    if (core->rules >= RULES_HEALTH && kind == SILENCE_DOWNTIME) {
+        max += DOWNTIMES_EACH * (core->shape.nodes + core->shape.services);
+        max = max < DOWNTIMES_MAX ? max : DOWNTIMES_MAX;
+        count = notifications->counts[kind];
+        what = "downtimes";
+    } else if (core->rules >= RULES_HEALTH) {
+        max = ACKNOWLEDGEMENTS_MAX;
+        count = notifications->counts[kind];
+        what = "acknowledgements";
+    }
+    text_format(text, LINE_SIZE, "there are already %u %s; end some with --off", max, what);
+    return count >= max ? text : NULL;
+}
+
 static const char *why_not(const struct notifications *notifications, const struct core *core,
                            const Ephor__SilenceRequest *asked, int64_t wall_ms,
                            char text[LINE_SIZE])
@@ -42,7 +64,8 @@ static const char *why_not(const struct notifications *notifications, const stru
     struct object object;
     if ((unsigned)asked->kind > EPHOR__SILENCE_KIND__DOWNTIME || strlen(asked->object) >= ID_SIZE)
         return "it is not known what is asked for";
-    if (!object_find(core, asked->object, &object)) {
+    bool is_view_only = notifications_is_view_only(notifications, core, asked->object);
+    if (!object_find(core, asked->object, &object) && !is_view_only) {
         text_format(text, LINE_SIZE,
                     "there is no service, node, VIP, check or controller '%.100s'; a member is "
                     "SERVICE/NODE",
@@ -51,7 +74,8 @@ static const char *why_not(const struct notifications *notifications, const stru
     }
     struct recurrence recurrence;
     bool recurs = asked->hours[0] != '\0';
-    if (!recurrence_set(&recurrence, asked->hours, asked->zone, asked->zone_rules))
+    if (!recurrence_set(&recurrence, asked->hours, asked->zone, asked->zone_rules) ||
+        (recurs && core->rules < recurrence_rules(asked->hours)))
         return "its hours or its time zone cannot be used";
     if (recurs && (asked->for_ms != 0 || asked->from_wall_ms != 0))
         return "a recurring downtime has hours instead of a start and a length";
@@ -59,17 +83,14 @@ static const char *why_not(const struct notifications *notifications, const stru
         return "a downtime needs an end: specify its length";
     if (asked->from_wall_ms > wall_ms + SWITCH_MAX_MS)
         return "a downtime begins within a year";
-    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !object_has_problem(core, &object)) {
+    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !is_view_only && !object_has_problem(core, &object)) {
         text_format(text, LINE_SIZE,
                     "%.100s is ok, there is nothing to acknowledge; use 'ephorctl downtime' for "
                     "planned work",
                     asked->object);
         return text;
     }
-    uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
-    text_format(text, LINE_SIZE,
-                "there are already %u acknowledgements and downtimes; end some with --off", max);
-    return notifications->silence_count >= max ? text : NULL;
+    return why_full(notifications, core, (enum silence_kind)asked->kind, text);
 }
 
 static void keep(struct notifications *notifications, uint32_t place, const struct silence *silence)
@@ -90,6 +111,7 @@ static uint32_t take_out(struct notifications *notifications, const Ephor__Silen
             keep(notifications, kept++, silence);
     }
     notifications->silence_count = kept;
+    notifications->counts[asked->kind] -= count - kept;
     return count - kept;
 }
 
@@ -149,7 +171,9 @@ static void begin(struct notifications *notifications, const struct core *core,
     int64_t for_ms = asked->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : asked->for_ms;
     struct silence silence = {.kind = (enum silence_kind)asked->kind, .since_wall_ms = wall_ms};
     text_copy(silence.object, sizeof(silence.object), asked->object);
-    object_find(core, silence.object, &silence.about);
+    if (!object_find(core, silence.object, &silence.about) || silence.kind != SILENCE_DOWNTIME)
+        silence.is_view_only = notifications_is_view_only(notifications, core, silence.object);
+    silence.since_at_ms = core->rules >= RULES_HEALTH ? core->at_ms : 0;
     text_copy(silence.author, sizeof(silence.author), asked->author);
     text_copy(silence.reason, sizeof(silence.reason), asked->reason);
     bool is_planned = silence.kind == SILENCE_DOWNTIME && asked->from_wall_ms > wall_ms;
@@ -166,6 +190,7 @@ static void begin(struct notifications *notifications, const struct core *core,
     }
     notifications->silences = silences;
     silences[notifications->silence_count++] = silence;
+    notifications->counts[silence.kind]++;
     report_begin(&silence, wall_ms, effects);
 }
 
@@ -216,7 +241,7 @@ void notifications_apply(struct notifications *notifications, const struct core 
 /* What flaps is well again and again, and still the same problem. */
 static bool is_well(const struct core *core, const struct object *object)
 {
-    return !object_flaps(core, object) && !object_has_problem(core, object);
+    return !object_exists(object) || (!object_flaps(core, object) && !object_has_problem(core, object));
 }
 
 /* The wall clock of any controller may be wrong for a while, and must not delete a silence then. So
@@ -238,17 +263,18 @@ static bool has_run_out(struct silence *silence, int64_t at_ms, int64_t wall_ms)
 }
 
 /* Why it ends by itself; NULL: it does not yet. */
-static const char *why_over(struct silence *silence, const struct core *core, int64_t at_ms,
+static const char *why_over(const struct notifications *notifications, struct silence *silence, const struct core *core, int64_t at_ms,
                             int64_t wall_ms, bool is_stale)
 {
     if (core->rules >= RULES_TWO_CLOCKS ? has_run_out(silence, at_ms, wall_ms)
                                         : silence_has_expired(silence, wall_ms))
         return "its time has ended";
-    if (is_stale && !object_find(core, silence->object, &silence->about))
+    if (is_stale && !object_find(core, silence->object, &silence->about) && !silence->is_view_only)
         return "it is no longer in the policy";
-    return silence->kind == SILENCE_ACKNOWLEDGEMENT && is_well(core, &silence->about)
-               ? "it is ok again"
-               : NULL;
+    if (silence->kind != SILENCE_ACKNOWLEDGEMENT ||
+        (silence->is_view_only && notifications_find_notified(notifications, silence->object) != NULL))
+        return NULL;
+    return is_well(core, &silence->about) ? "it is ok again" : NULL;
 }
 
 void notifications_settle(struct notifications *notifications, const struct core *core,
@@ -261,7 +287,7 @@ void notifications_settle(struct notifications *notifications, const struct core
         /* Under one policy, only controllers and the holders of addresses change. */
         bool is_stale = notifications->policy_index != core->policy_index ||
                         silence->about.seat > 0 || silence->about.vip != NONE;
-        const char *why = why_over(silence, core, at_ms, wall_ms, is_stale);
+        const char *why = why_over(notifications, silence, core, at_ms, wall_ms, is_stale);
         recurrence_cache(&silence->recurrence, wall_ms);
         has_changed |= is_stale || why != NULL;
         if (why == NULL)
@@ -371,7 +397,15 @@ static bool is_worse(enum state a, enum state b)
 static void note_details(struct notified_problem *told, const Ephor__NotifiedItem *item)
 {
     const Ephor__NotifiedDetails *details = item->details;
-    if (details == NULL || !is_worse((enum state)item->state, told->state))
+    if (details == NULL)
+        return;
+    bool is_news = details->news_ms > told->news_ms;
+    if (is_news)
+        told->news_ms = details->news_ms;
+    if (details->impact == IMPACT_SERVES || details->impact == IMPACT_OUTAGE)
+        told->impact = (enum impact)details->impact;
+    told->is_view_only = details->view_only;
+    if (!is_news && !is_worse((enum state)item->state, told->state))
         return;
     if (told->times == 0) {
         text_copy(told->name, sizeof(told->name), details->name);
@@ -430,9 +464,22 @@ static void note_sender(struct notified_receiver *receiver, const Ephor__Notific
         receiver->sender[0] = '\0';
 }
 
+/* notifications_settle then ends the acknowledgement, unless the object has another problem. */
+static void note_solved(struct notifications *notifications, const char *name)
+{
+    for (uint32_t i = 0; i < notifications->silence_count; i++) {
+        struct silence *silence = &notifications->silences[i];
+        if (silence->is_view_only && silence->kind == SILENCE_ACKNOWLEDGEMENT &&
+            strcmp(silence->object, name) == 0)
+            silence->is_view_only = false;
+    }
+}
+
 void notifications_report(struct notifications *notifications, const Ephor__Notification *m,
                           int64_t wall_ms, struct effects *effects)
 {
+    for (size_t i = 0; i < m->n_solved; i++)
+        note_solved(notifications, m->solved[i]);
     struct notified_receiver *receiver = receiver_of(notifications, m->receiver);
     if (receiver == NULL)
         return;

@@ -12,7 +12,9 @@
 #include <stdint.h>
 
 enum {
-    SILENCES_MAX = 1024,
+    SILENCES_MAX = 1024,      /* of one request, and in all before RULES_HEALTH */
+    DOWNTIMES_MAX = 8192,     /* however large the policy is, because the status lists them all */
+    ACKNOWLEDGEMENTS_MAX = 4096,
     SILENCE_BUCKETS = 2039,   /* a prime */
     SILENCES_FIRST_MAX = 256, /* until all controllers support RULES_BULK_SILENCES */
     RULES_BULK_SILENCES = 15, /* also of problems that only some controllers see */
@@ -41,11 +43,13 @@ struct silence { /* no messages about an object; nothing is moved by it */
     char author[NAME_SIZE];
     char reason[TEXT_SIZE];
     int64_t since_wall_ms; /* when it was asked for */
+    int64_t since_at_ms;   /* the same in core time; 0 before RULES_HEALTH */
     int64_t from_wall_ms;
     int64_t until_wall_ms;        /* 0: until the object is well again */
     int64_t until_at_ms;          /* the same in core time, as far as it is known */
     struct recurrence recurrence; /* A downtime that recurs has no end. */
     uint16_t next;                /* the next older one of its bucket, plus 1; not in snapshots */
+    bool is_view_only; /* See notifications_is_view_only. */
 };
 
 static inline bool silence_recurs(const struct silence *silence)
@@ -62,6 +66,9 @@ static inline bool silence_has_expired(const struct silence *silence, int64_t wa
     return silence->until_wall_ms > 0 && wall_ms >= silence->until_wall_ms;
 }
 
+/* Does the target of a critical problem still serve? Earlier rules have not recorded that. */
+enum impact { IMPACT_UNRECORDED, IMPACT_SERVES, IMPACT_OUTAGE };
+
 struct notified_problem { /* what a receiver knows of one problem */
     char object[ID_SIZE];
     enum state state;  /* the worst that was said */
@@ -71,7 +78,10 @@ struct notified_problem { /* what a receiver knows of one problem */
     char name[ID_SIZE];    /* under which it was reported; "": as `object` */
     char text[TEXT_SIZE];  /* when it was worst; "": not recorded */
     int64_t since_wall_ms; /* when it began; 0: not recorded */
+    int64_t news_ms;       /* the latest check_news_ms that was reported */
+    enum impact impact;
     bool is_consequence;
+    bool is_view_only; /* See notifications_is_view_only. */
 };
 
 struct notified_receiver {
@@ -88,6 +98,7 @@ struct notified_receiver {
 struct notifications { /* all zero: never used */
     struct silence *silences;
     uint32_t silence_count;
+    uint32_t counts[2]; /* of the silences, by kind */
     struct notified_receiver *receivers;
     uint32_t receiver_count;
     uint64_t policy_index;             /* under which the objects of the silences were found */
@@ -119,7 +130,7 @@ void notifications_adopt(struct notifications *notifications, const Ephor__Polic
 void notifications_keep_moves(struct notifications *notifications, const Ephor__Policy *policy,
                               uint64_t policy_index);
 
-/* Fills the buckets. Whatever changes the silences or their objects calls it. */
+/* Fills the buckets and counts. Whatever changes the silences or their objects calls it. */
 void notifications_index(struct notifications *notifications);
 
 /* ---- questions */
@@ -156,6 +167,16 @@ bool object_flaps(const struct core *core, const struct object *object);
 /* Can it be acknowledged? Also while it flaps, or only some controllers have trouble with it. */
 bool object_has_problem(const struct core *core, const struct object *object);
 
+/* Some problems are known only to the views: they have no object, such as "receiver pager", or
+ * their object is ok, such as a paused service. The log learns of them from their notifications, and
+ * accepts silences from then on. The notifier reports their end (Notification.solved). */
+bool notifications_is_view_only(const struct notifications *notifications, const struct core *core,
+                                const char *name);
+
+/* Returns the current silence of a problem without an object, or NULL. A downtime comes first. */
+const struct silence *notifications_silence_by_name(const struct notifications *notifications,
+                                                    const char *name, int64_t wall_ms);
+
 /* Why nobody is told of a problem now. */
 enum quiet {
     QUIET_NOT,
@@ -164,6 +185,13 @@ enum quiet {
     QUIET_MAINTENANCE,
     QUIET_TOLERATED, /* Only views conclude this: enough other members work. */
 };
+
+static inline enum quiet silence_quiet(const struct silence *silence)
+{
+    if (silence == NULL)
+        return QUIET_NOT;
+    return silence->kind == SILENCE_DOWNTIME ? QUIET_DOWNTIME : QUIET_ACKNOWLEDGED;
+}
 
 /* silence (may be NULL): what does it; NULL for maintenance. An acknowledgement comes last, for it
  * does not cover that the problem gets worse. A downtime or maintenance of a node

@@ -7,6 +7,7 @@
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/diagnosis/diagnose.h"
@@ -179,6 +180,19 @@ bool object_has_problem(const struct core *core, const struct object *object)
             (object_flaps(core, object) || is_disputed(core, object)));
 }
 
+bool notifications_is_view_only(const struct notifications *notifications, const struct core *core,
+                                const char *name)
+{
+    struct object object;
+    for (uint32_t i = 0; core->rules >= RULES_HEALTH && i < notifications->receiver_count; i++) {
+        const struct notified_problem *told =
+            notifications_notified(&notifications->receivers[i], name);
+        if (told != NULL && (told->is_view_only || !object_find(core, name, &object)))
+            return true;
+    }
+    return false;
+}
+
 /* ---------------------------------------------------------------- silence */
 
 struct occurrence silence_period(const struct silence *silence, int64_t wall_ms)
@@ -201,7 +215,9 @@ static bool is_current(const struct silence *silence, int64_t wall_ms)
 /* Does what is said about `about` hold for the object, too? */
 static bool covers(const struct object *about, const struct object *object)
 {
-    if (about->seat > 0 || about->check != NONE || about->vip != NONE)
+    if (about->check != NONE)
+        return about->check == object->check;
+    if (about->seat > 0 || about->vip != NONE)
         return about->seat == object->seat && about->check == object->check &&
                about->vip == object->vip;
     if (about->member != NONE)
@@ -211,6 +227,9 @@ static bool covers(const struct object *about, const struct object *object)
     /* Who knows of a node's trouble does not know that an address is not held there. */
     return about->node != NONE && about->node == object->node && object->vip == NONE;
 }
+
+/* The silences without an object share a bucket. */
+enum { BUCKET_OF_NAMES = SILENCE_BUCKETS - 1 };
 
 enum level { LEVEL_CHECK, LEVEL_VIP, LEVEL_SEAT, LEVEL_MEMBER, LEVEL_SERVICE, LEVEL_NODE, LEVELS };
 
@@ -226,15 +245,17 @@ static int32_t bucket_at(const struct object *object, enum level level)
 
 void notifications_index(struct notifications *notifications)
 {
+    memset(notifications->counts, 0, sizeof(notifications->counts));
     if (notifications->silence_count > 0)
         memset(notifications->buckets, 0, sizeof(notifications->buckets));
     for (uint32_t i = 0; i < notifications->silence_count; i++) {
         struct silence *silence = &notifications->silences[i];
         int32_t bucket = NONE;
+        notifications->counts[silence->kind]++;
         for (enum level level = 0; level < LEVELS && bucket == NONE; level++)
             bucket = bucket_at(&silence->about, level);
         if (bucket == NONE)
-            continue;
+            bucket = BUCKET_OF_NAMES;
         silence->next = notifications->buckets[bucket];
         notifications->buckets[bucket] = (uint16_t)(i + 1);
     }
@@ -261,6 +282,20 @@ static const struct silence *find_silence(const struct notifications *notificati
     return newest == 0 ? NULL : &notifications->silences[newest - 1];
 }
 
+const struct silence *notifications_silence_by_name(const struct notifications *notifications,
+                                                    const char *name, int64_t wall_ms)
+{
+    const struct silence *found = NULL;
+    uint32_t i = notifications->silence_count == 0 ? 0 : notifications->buckets[BUCKET_OF_NAMES];
+    for (; i != 0; i = notifications->silences[i - 1].next) {
+        const struct silence *silence = &notifications->silences[i - 1];
+        if (strcmp(silence->object, name) == 0 && is_current(silence, wall_ms) &&
+            (found == NULL || silence->kind == SILENCE_DOWNTIME))
+            found = silence;
+    }
+    return found;
+}
+
 /* Is nothing of this node to be heard? An acknowledgement of the node says nothing of what ran
  * there. */
 static enum quiet quiet_node(const struct notifications *notifications, const struct core *core,
@@ -281,7 +316,7 @@ static bool has_own_problem(const struct core *core, int32_t i)
     const struct service *s = core_service(core, i);
     char text[LINE_SIZE];
     return s->phase == PHASE_STEADY && s->active != NONE &&
-           (s->verdict == STATE_CRITICAL || replication_problem(core, i, text) != NULL ||
+           (health_of_service(core, i).serving == SERVING_NO || replication_problem(core, i, text) != NULL ||
             unconfirmed_stop_find(core, s) != NONE);
 }
 
@@ -341,7 +376,8 @@ enum quiet notifications_quiet(const struct notifications *notifications, const 
     struct object object;
     if (silence == NULL)
         silence = &unused;
-    object_find(core, name, &object);
+    if (!object_find(core, name, &object))
+        return silence_quiet(*silence = notifications_silence_by_name(notifications, name, wall_ms));
     *silence = NULL;
     if (object_cannot_be_silenced(core, &object))
         return QUIET_NOT;

@@ -28,9 +28,20 @@ void recheck_apply(struct recheck *recheck, const struct core *core, const Ephor
         journal_reply(effects, false, "%s has no checks", name);
         return;
     }
-    *recheck = (struct recheck){core->index, object};
+    *recheck = (struct recheck){.index = core->index, .object = object};
     journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, name, "recheck requested by %s",
                 asked->author);
     journal_reply(effects, true, "%s: %u %s due now", name, count,
                   count == 1 ? "check is" : "checks are");
+}
+
+void recheck_for_notifier(struct recheck *recheck, const struct core *core, uint64_t index,
+                          const Ephor__Notification *asked)
+{
+    recheck->count = 0;
+    for (size_t i = 0; i < asked->n_rechecks && i < RECHECKS_MAX; i++)
+        if (asked->rechecks[i] < core->shape.checks &&
+            core_check(core, (int32_t)asked->rechecks[i])->verdict != STATE_OK)
+            recheck->checks[recheck->count++] = (int32_t)asked->rechecks[i];
+    recheck->index = recheck->count > 0 ? index : 0;
 }

@@ -67,6 +67,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/ids.c orchestrator/status/view/ids.h \
 	orchestrator/status/view/incidents.c orchestrator/status/view/incidents.h \
 	orchestrator/status/view/internals.c orchestrator/status/view/internals.h \
+	orchestrator/status/notify/link_problems.c orchestrator/status/notify/link_problems.h \
 	orchestrator/status/notify/mail_domain.c orchestrator/status/notify/mail_domain.h \
 	orchestrator/status/view/lines.c orchestrator/status/view/lines.h \
 	orchestrator/status/view/locale.c orchestrator/status/view/locale.h \
@@ -148,13 +149,16 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/heartbeat.c orchestrator/status/notify/heartbeat.h \
 	orchestrator/status/notify/mail_message.c orchestrator/status/notify/mail_message.h \
 	orchestrator/status/notify/nagios_macros.c orchestrator/status/notify/nagios_macros.h \
+	orchestrator/status/notify/notice_identity.c orchestrator/status/notify/notice_identity.h \
 	orchestrator/status/notify/notice_template.c orchestrator/status/notify/notice_template.h \
 	orchestrator/status/notify/notice_text.c orchestrator/status/notify/notice_text.h \
 	orchestrator/status/notify/notifier.c orchestrator/status/notify/notifier.h \
 	orchestrator/status/notify/notifier_records.c orchestrator/status/notify/notifier_records.h \
 	orchestrator/status/notify/notifier_state.h \
 	orchestrator/status/notify/notify_problems.c orchestrator/status/notify/notify_problems.h \
+	orchestrator/status/notify/notify_history.c orchestrator/status/notify/notify_history.h \
 	orchestrator/status/notify/notify_message.c orchestrator/status/notify/notify_message.h \
+	orchestrator/status/notify/notify_recheck.c orchestrator/status/notify/notify_recheck.h \
 	orchestrator/status/notify/notify_rules.c orchestrator/status/notify/notify_rules.h \
 	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \
 	orchestrator/status/pages/chart_svg.c orchestrator/status/pages/chart_svg.h \

@@ -272,11 +272,13 @@ static void add_recheck(void *data, int32_t check)
     add_verdict(data, check, true);
 }
 
-static void add_requested(struct verdict_batch *batch, const struct object *object)
+static void add_requested(struct verdict_batch *batch, const struct recheck *recheck)
 {
     const struct core *core = batch->quorum->machine.core;
-    for (int32_t i = 0; i < core_check_count(core); i++) {
-        if (!recheck_includes(core, object, i))
+    for (uint32_t i = 0; i < recheck->count; i++)
+        add_recheck(batch, recheck->checks[i]);
+    for (int32_t i = 0; recheck->count == 0 && i < core_check_count(core); i++) {
+        if (!recheck_includes(core, &recheck->object, i))
             continue;
         add_verdict(batch, i, true);
         batch->list[batch->message.n_verdicts - 1].requested = true;
@@ -303,7 +305,7 @@ void peers_send_verdicts(struct quorum *q)
     if (q->effects->has_rechecks)
         outage_list_rechecks(core, add_recheck, &batch);
     if (q->machine.recheck.index == q->machine.index)
-        add_requested(&batch, &q->machine.recheck.object);
+        add_requested(&batch, &q->machine.recheck);
     send_verdicts(&batch);
 }
 

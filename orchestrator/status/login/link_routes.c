@@ -5,28 +5,11 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/credentials.h"
+#include "orchestrator/status/notify/link_problems.h"
 #include "orchestrator/status/pages/page_login.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
-
-static void gather_problems(const struct machine *machine, bool of_consequences,
-                            struct ack_link *link)
-{
-    const struct notified_receiver *receiver =
-        notifications_receiver(&machine->notifications, link->ticket.subject);
-    uint64_t first = link->ticket.number >> 32, last = link->ticket.number & UINT32_MAX;
-    for (uint32_t i = 0; receiver != NULL && i < receiver->count && link->count < PAGE_ROWS_MAX;
-         i++) {
-        const struct notified_problem *problem = &receiver->problems[i];
-        struct object object;
-        if (problem->incident >= first && problem->incident <= last &&
-            problem->is_consequence == of_consequences &&
-            object_find(machine->core, problem->object, &object) &&
-            object_has_problem(machine->core, &object))
-            link->problems[link->count++] = problem;
-    }
-}
 
 static bool refuse(struct context *c, uint32_t status, const char *text)
 {
@@ -48,9 +31,11 @@ static bool read_link(struct context *c, struct ack_link *link)
         return refuse(c, 403, N_("this link is incomplete or not valid"));
     if (spent_tickets_have(&machine->spent_tickets, link->ticket.id))
         return refuse(c, 409, N_("this link has already been used"));
-    gather_problems(machine, false, link);
-    if (link->count == 0) /* This receiver is not notified of the cause. */
-        gather_problems(machine, true, link);
+    struct view view;
+    if (view_init_large(&view, c->routes->feed, now_wall_ms(), 1) != ERR_OK)
+        return refuse(c, 503, err_text(ERR_NOMEM));
+    link->count = link_problems_gather(&view, &link->ticket, link->problems);
+    view_close(&view);
     return link->count > 0 || refuse(c, 409, N_("the problems of this link are over"));
 }
 
@@ -76,7 +61,7 @@ static bool read_fields(struct context *c, char reason[TEXT_SIZE], int64_t *for_
 void post_ack_link(struct context *c)
 {
     char text[TICKET_TEXT_SIZE], author[NAME_SIZE], reason[TEXT_SIZE],
-        *objects[PAGE_ROWS_MAX] = {NULL};
+        *objects[SILENCES_MAX] = {NULL};
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     struct ack_link link = {.text = text};
     struct person person;

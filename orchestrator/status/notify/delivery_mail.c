@@ -55,10 +55,10 @@ static char *sender_of(const struct parcel *parcel)
     return strdup(sender);
 }
 
-static bool is_unqualified(const struct parcel *parcel, const char *text)
+static bool is_unqualified(const struct parcel *parcel, int err)
 {
     return parcel->receiver->from[0] == '\0' && parcel_domain(parcel)[0] == '\0' &&
-           text_starts_with(text, "the sender is refused");
+           err == SMTP_ERR_SENDER;
 }
 
 static void on_done(void *data, int err, bool may_help, const char *text)
@@ -74,7 +74,7 @@ static void on_done(void *data, int err, bool may_help, const char *text)
     else
         parcel_end(
             parcel, err, may_help, "mail server %s: %s%s", host, text,
-            is_unqualified(parcel, text)
+            is_unqualified(parcel, err)
                 ? "; this machine has no domain: set 'from' of the receiver to a complete address"
                 : "");
 }

@@ -222,6 +222,8 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     jsonw_object(w, "annotations");
     jsonw_text(w, "summary", item->text);
     jsonw_text(w, "description", item->advice);
+    if (item->actions[0] != '\0')
+        jsonw_text(w, "actions", item->actions);
     if (item->description[0] != '\0')
         jsonw_text(w, "about", item->description);
     if (item->runbook[0] != '\0')

@@ -125,19 +125,6 @@ static const struct notice_item *news_of(const struct notice *notice)
     return item_of(notice, NULL);
 }
 
-/* A phone shows about 40 characters of a subject. What a dead node has taken with it matters more
- * there than the check that noticed it. */
-static void cut_for_title(char what[LINE_SIZE], const char *text)
-{
-    const char *rest = text_starts_with(text, "is down (") ? strstr(text, "); ") : NULL;
-    char shorter[LINE_SIZE];
-    if (rest != NULL)
-        text_format(shorter, sizeof(shorter), "is down%.*s", (int)strcspn(rest + 1, "("), rest + 1);
-    if (rest != NULL && shorter[strlen(shorter) - 1] == ' ')
-        shorter[strlen(shorter) - 1] = '\0';
-    cut(what, TITLE_TEXT_SIZE, rest != NULL ? shorter : text);
-}
-
 /* In at most text_max bytes of what is wrong: a title is short, the first line says it all. */
 static void summarize(const struct notice *notice, size_t text_max, char text[SUMMARY_SIZE])
 {
@@ -146,12 +133,8 @@ static void summarize(const struct notice *notice, size_t text_max, char text[SU
     uint32_t left = notice->item_total - count;
     char more[80] = "", object[64], what[LINE_SIZE];
     cut(object, sizeof(object), first->object);
-    if (text_max <= TITLE_TEXT_SIZE)
-        cut_for_title(what, first->text);
-    else
-        cut(what, text_max, first->text);
-    if (first->state == STATE_OK && text_max <= TITLE_TEXT_SIZE)
-        what[strcspn(what, ";")] = '\0'; /* what the problem was does not fit */
+    bool is_brief = text_max <= TITLE_TEXT_SIZE && first->brief[0] != '\0';
+    cut(what, text_max, is_brief ? first->brief : first->text);
     if (count > 1)
         text_format(more, sizeof(more), " (and %u more)", count - 1);
     if (left > 0)
@@ -211,6 +194,8 @@ static void add_notes(struct buf *out, const struct notice *notice, const struct
         has_description &= strcmp(notice->items[i].description, item->description) != 0;
         has_runbook &= strcmp(notice->items[i].runbook, item->runbook) != 0;
     }
+    if (item->actions[0] != '\0' && (item == news_of(notice) || strcmp(item->actions, news_of(notice)->actions) != 0))
+        buf_format(out, "%sWhat Ephor did: %s\n", indent, item->actions);
     if (has_runbook)
         buf_format(out, "%sRunbook: %s\n", indent, item->runbook);
     if (has_description)
@@ -296,6 +281,7 @@ WORD(service) { add_place(out, item_of(n, i), false); }
 WORD(node) { add_place(out, item_of(n, i), true); }
 WORD(text) { buf_text(out, item_of(n, i)->text); }
 WORD(advice) { buf_text(out, item_of(n, i)->advice); }
+WORD(actions) { buf_text(out, item_of(n, i)->actions); }
 WORD(description) { buf_text(out, item_of(n, i)->description); }
 WORD(runbook) { buf_text(out, item_of(n, i)->runbook); }
 WORD(since) { add_time(out, item_of(n, i)->since_wall_ms); }
@@ -328,6 +314,7 @@ WORD(severity)
     X(node)          \
     X(text)          \
     X(advice)        \
+    X(actions)       \
     X(description)   \
     X(runbook)       \
     X(since)         \
@@ -383,7 +370,7 @@ void notice_json(const struct notice *notice, uint32_t item_max, struct buf *out
                                          "key",      "incident", "controller", NULL};
     static const char *const of_each[] = {"object",      "service", "node",   "state",
                                           "severity",    "text",    "advice", "since",
-                                          "description", "runbook", NULL};
+                                          "description", "runbook", "actions", NULL};
     struct jsonw w;
     jsonw_init(&w, out);
     jsonw_object(&w, NULL);

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/cut_off_notice.h"
+#include "orchestrator/status/notify/notice_identity.h"
 #include "orchestrator/status/notify/notice_text.h"
 #include "orchestrator/status/notify/notifier_records.h"
 #include "orchestrator/status/notify/notify_message.h"
@@ -23,6 +24,7 @@ enum {
     JUDGE_MS = 5000,     /* ... and between looks at them */
     PAUSE_MIN_MS = 5000, /* after a message that did not arrive; then twice as long ... */
     PAUSE_MAX_MS = 300000,
+    PROBE_MAX_MS = 3600000,
     FAILURES_TOLD = 3,      /* in a row */
     SHARE = 20,             /* a look takes this part of the time at most */
     LOOK_ANYWAY_MS = 10000, /* though nothing has changed: what depends on the time alone */
@@ -45,7 +47,7 @@ static void let_go(struct courier *courier)
     courier->told = NULL;
     courier->notice = NULL;
     courier->step = COURIER_FREE;
-    courier->tells_cut_off = false;
+    courier->tells_cut_off = courier->is_probing = false;
 }
 
 static const Ephor__Receiver *receiver_of(const struct notifier *n, const char *name)
@@ -146,7 +148,7 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
         notifier_record(n, courier);
 }
 
-/* A test has arrived at a receiver that could not be told: the log learns that by a message about
+/* A test or a probe has arrived at a receiver that could not be told: the log learns that by a message about
  * nothing. */
 static void end_trouble(struct notifier *n, const char *receiver)
 {
@@ -182,56 +184,19 @@ static void on_done(void *data, uint64_t number, int err, bool may_help, const c
     }
     for (uint32_t i = 0; i < n->courier_count; i++) {
         struct courier *courier = &n->couriers[i];
-        if (courier->step == COURIER_SENDS && courier->delivery == number) {
+        if (courier->step != COURIER_SENDS || courier->delivery != number)
+            continue;
+        if (!courier->is_probing) {
             finish(n, courier, err, is_partial, text);
             return;
         }
+        let_go(courier);
+        if (err == ERR_OK)
+            end_trouble(n, courier->receiver);
     }
 }
 
 /* ---------------------------------------------------------------- messages */
-
-static uint64_t hash_more(uint64_t hash, const void *bytes, size_t size)
-{
-    for (size_t i = 0; i < size; i++)
-        hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
-    return hash;
-}
-
-/* The same for the same cluster, receiver and number, whoever sends it. */
-static uint64_t hash_of(const struct notifier *n, const char *receiver, uint64_t number)
-{
-    const Ephor__FeedState *state = n->feed->state;
-    const char *cluster = n->feed->machine.core->name;
-    uint64_t drawn = state == NULL || state->members == NULL ? 0 : state->members->cluster;
-    uint64_t hash = hash_more(UINT64_C(0xcbf29ce484222325), cluster, strlen(cluster) + 1);
-    hash = hash_more(hash, receiver, strlen(receiver) + 1);
-    hash = hash_more(hash, &drawn, sizeof(drawn));
-    return hash_more(hash, &number, sizeof(number));
-}
-
-static struct notice new_notice(const struct notifier *n, enum notice_kind kind)
-{
-    struct notice notice = {.kind = kind, .wall_ms = now_wall_ms(), .items = n->items};
-    text_copy(notice.cluster, sizeof(notice.cluster), n->feed->machine.core->name);
-    text_copy(notice.controller, sizeof(notice.controller), n->feed->controller_name);
-    text_copy(notice.url, sizeof(notice.url), n->feed->page_url);
-    return notice;
-}
-
-static void sign(struct notice *notice, uint64_t incident, uint64_t key)
-{
-    for (uint32_t i = 0; i < notice->item_count; i++) {
-        const struct notice_item *item = &notice->items[i];
-        key = hash_more(key, item->object, strlen(item->object) + 1);
-        key = hash_more(key, &item->state, sizeof(item->state));
-    }
-    key = hash_more(key, &notice->kind, sizeof(notice->kind));
-    text_format(notice->incident, sizeof(notice->incident), "ephor-%016llx",
-                (unsigned long long)incident);
-    text_format(notice->key, sizeof(notice->key), "ephor-%016llx-%016llx",
-                (unsigned long long)incident, (unsigned long long)key);
-}
 
 static bool start(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
                   const struct notice *notice)
@@ -271,13 +236,13 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
                      const struct view *view, const struct notify_problems *problems,
                      const struct notify_due *due)
 {
-    struct notice notice = new_notice(n, due->kind);
+    struct notice notice = notice_begin(n, due->kind);
     struct notify_message message = {view, problems, receiver, due};
     notify_message_write(&message, &notice, n->items);
     notify_message_link(&message, &n->link_key, &notice);
     notice_link(&notice);
-    sign(&notice, hash_of(n, receiver->name, due->incident),
-         hash_of(n, receiver->name, due->number));
+    notice_sign(&notice, notice_hash(n, receiver->name, due->incident),
+         notice_hash(n, receiver->name, due->number));
     announce(n, courier, notify_message_record(&message), &notice);
 }
 
@@ -285,7 +250,7 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
 static int64_t send_moves(struct notifier *n, struct courier *courier,
                           const Ephor__Receiver *receiver, const struct view *view, uint64_t number)
 {
-    struct notice notice = new_notice(n, NOTICE_MOVE);
+    struct notice notice = notice_begin(n, NOTICE_MOVE);
     Ephor__Notification told = EPHOR__NOTIFICATION__INIT;
     int64_t next_ms;
     told.moves_index = notify_moves_next(view, receiver, notify_local_time(view->now_wall_ms),
@@ -297,7 +262,7 @@ static int64_t send_moves(struct notifier *n, struct courier *courier,
     told.reminder = true; /* earlier versions then write no empty list to the journal */
     text_copy(notice.past.node, sizeof(notice.past.node), n->items[0].node);
     notice_link(&notice);
-    sign(&notice, hash_of(n, receiver->name, number), hash_of(n, receiver->name, number));
+    notice_sign(&notice, notice_hash(n, receiver->name, number), notice_hash(n, receiver->name, number));
     announce(n, courier, message_copy(&told), &notice);
     return INT64_MAX;
 }
@@ -344,6 +309,33 @@ static bool waits_for_other(struct notifier *n, const Ephor__Receiver *receiver,
     return true;
 }
 
+/* Only a message shows that a receiver works again, so it gets a recovery, which wakes nobody. The
+ * pauses grow, because a receiver that reports an error may deliver the message all the same. */
+static void probe(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
+                  struct notify_time now)
+{
+    const struct notified_receiver *known =
+        notifications_receiver(&n->feed->machine.notifications, courier->receiver);
+    if (known == NULL || known->trouble[0] == '\0') {
+        courier->probe_ms = courier->probe_pause_ms = 0;
+        return;
+    }
+    if (!is_free(courier) || now_mono_ms() < courier->probe_ms || !notify_is_open(receiver, now))
+        return;
+    struct notice notice = notice_begin(n, NOTICE_RECOVERY);
+    struct notice_item *item = &n->items[0];
+    notice.item_count = notice.item_total = 1;
+    *item = (struct notice_item){.since_wall_ms = now.wall_ms, .brief = "can be notified again"};
+    text_format(item->object, sizeof(item->object), "receiver %s", receiver->name);
+    text_format(item->text, sizeof(item->text), "%s; it has missed messages: %s", item->brief, known->trouble);
+    uint64_t key = notice_hash(n, receiver->name, known->number + 1);
+    notice_sign(&notice, key, key);
+    int64_t pause_ms = PAUSE_MIN_MS + courier->probe_pause_ms * 5 / 4;
+    courier->probe_pause_ms = pause_ms < PROBE_MAX_MS ? pause_ms : PROBE_MAX_MS;
+    courier->probe_ms = now_mono_ms() + courier->probe_pause_ms;
+    courier->is_probing = start(n, courier, receiver, &notice);
+}
+
 static void look_at(struct notifier *n, struct view *view, const struct notify_problems *problems)
 {
     uint32_t *items = calloc(problems->count + 1, sizeof(*items));
@@ -364,6 +356,7 @@ static void look_at(struct notifier *n, struct view *view, const struct notify_p
         }
         wait_until(n, due.next_wall_ms);
         wait_until(n, send_moves(n, courier, receiver, view, due.number));
+        probe(n, courier, receiver, now);
     }
     free(items);
 }
@@ -389,6 +382,8 @@ static void find_due(struct notifier *n)
     if (view_init_large(&view, n->feed, now_wall_ms(), NOTIFY_PROBLEMS_MAX) != ERR_OK)
         return;
     if (notify_problems_init(&problems, &view, &n->before)) {
+        notifier_report_solved(n, &view, &problems);
+        notifier_request_rechecks(n, &view, &problems);
         look_at(n, &view, &problems);
         notify_problems_close(&n->before);
         n->before = problems;
@@ -409,7 +404,7 @@ static bool needs_cut_off(const struct courier *courier, bool is_over, uint32_t 
 /* view: NULL if it is over. */
 static void report_cut_off(struct notifier *n, const struct view *view)
 {
-    struct notice notice = new_notice(n, view == NULL ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
+    struct notice notice = notice_begin(n, view == NULL ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
     struct notice_item *item = &n->items[0];
     *item = (struct notice_item){.since_wall_ms = notice.wall_ms, .text = "has a leader again"};
     text_copy(item->object, sizeof(item->object), n->feed->controller_name);
@@ -423,8 +418,8 @@ static void report_cut_off(struct notifier *n, const struct view *view)
         if (receiver == NULL || !is_free(courier) || !needs_cut_off(courier, view == NULL, down) ||
             !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
             continue;
-        uint64_t key = hash_of(n, n->feed->controller_name, n->feed->machine.index);
-        sign(&notice, hash_of(n, n->feed->controller_name, 0), hash_more(key, &down, sizeof(down)));
+        uint64_t key = notice_hash(n, n->feed->controller_name, n->feed->machine.index);
+        notice_sign(&notice, notice_hash(n, n->feed->controller_name, 0), notice_hash_more(key, &down, sizeof(down)));
         courier->tells_end = view == NULL;
         courier->sent_down = down;
         courier->cut_off_sent_ms = now_mono_ms();
@@ -513,14 +508,14 @@ void notifier_try(struct notifier *n, struct http_request *http, enum handler ha
         reply_error(n->counts, handler, http, 409, "refused", text);
         return;
     }
-    struct notice notice = new_notice(n, NOTICE_TEST);
+    struct notice notice = notice_begin(n, NOTICE_TEST);
     notice.item_count = notice.item_total = 1;
     n->items[0] = (struct notice_item){.state = STATE_OK, .since_wall_ms = notice.wall_ms};
     text_copy(n->items[0].object, sizeof(n->items[0].object), n->feed->controller_name);
     text_format(n->items[0].text, sizeof(n->items[0].text),
                 "%s sent this test notification; there is no problem", author);
-    uint64_t key = hash_of(n, name, (uint64_t)notice.wall_ms);
-    sign(&notice, key, key);
+    uint64_t key = notice_hash(n, name, (uint64_t)notice.wall_ms);
+    notice_sign(&notice, key, key);
     if (attempt == &n->attempts[TRIES_MAX] ||
         !delivery_start(n->delivery, receiver, &notice, ++n->deliveries)) {
         reply_error(n->counts, handler, http, 503, "unavailable",

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/envelope.h"
+#include "orchestrator/status/notify/notify_recheck.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -135,4 +136,42 @@ void notifier_note_refusals(struct notifier *n)
     for (uint32_t i = 0; i < NOTICE_COUNTS_MAX && n->feed->notices[i].receiver[0] != '\0'; i++)
         text_copy(n->feed->notices[i].refusal, sizeof(n->feed->notices[i].refusal),
                   delivery_refusal(n->delivery, n->feed->notices[i].receiver));
+}
+
+/* ---------------------------------------------------------------- silences */
+
+void notifier_report_solved(struct notifier *n, const struct view *view,
+                            const struct notify_problems *problems)
+{
+    enum { SOLVED_MAX = 64 }; /* The next look reports the rest. */
+    const struct notifications *notifications = &n->feed->machine.notifications;
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    char *names[SOLVED_MAX];
+    m.solved = names;
+    for (uint32_t i = 0; i < notifications->silence_count && m.n_solved < SOLVED_MAX; i++) {
+        struct silence *silence = &notifications->silences[i];
+        if (silence->is_view_only && silence->kind == SILENCE_ACKNOWLEDGEMENT &&
+            !notify_problems_include(problems, silence->object))
+            names[m.n_solved++] = silence->object;
+    }
+    if (m.n_solved > 0 && view->problem_count == view->problem_total)
+        propose(n, &m);
+}
+
+void notifier_request_rechecks(struct notifier *n, const struct view *view,
+                               const struct notify_problems *problems)
+{
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    uint32_t checks[RECHECKS_MAX];
+    m.rechecks = checks;
+    for (uint32_t i = 0; i < problems->count; i++) {
+        const struct notify_problem *problem = &problems->list[i];
+        int32_t check = notify_check_to_repeat(view, problem);
+        if (check != NONE && problem->recheck_wall_ms == view->now_wall_ms)
+            checks[m.n_rechecks++] = (uint32_t)check;
+        if (m.n_rechecks == RECHECKS_MAX || (m.n_rechecks > 0 && i + 1 == problems->count)) {
+            propose(n, &m);
+            m.n_rechecks = 0;
+        }
+    }
 }

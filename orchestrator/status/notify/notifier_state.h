@@ -25,6 +25,8 @@ struct courier { /* what is under way to one receiver */
     Ephor__Notification
         *told;          /* to be written down once it arrived; NULL: it is no matter of the log */
     uint32_t failures;  /* in a row */
+    bool is_probing; /* The message only finds out whether the receiver works again. */
+    int64_t probe_ms, probe_pause_ms; /* the monotonic time of the next one; the pause before it */
     bool knows_cut_off; /* it was told that this controller is */
     bool tells_cut_off; /* COURIER_SENDS: that, or its end */
     bool tells_end;     /* ... the latter */

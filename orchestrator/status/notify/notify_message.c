@@ -3,7 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/url.h"
 #include "orchestrator/proto/message_copy.h"
-#include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/notify/notify_history.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -68,7 +68,7 @@ static uint32_t name_consequences(const struct view *view, const struct finding 
     for (uint32_t i = 0; root->consequences > 0 && i < view->problem_total; i++) {
         const struct finding *f = &view->findings[view->order[i]];
         bool is_named = kind == FINDING_NODE ? f->link == LINK_PARENT
-                                             : f->state == STATE_CRITICAL && f->link != LINK_ALIKE;
+                                             : finding_is_service_outage(f) && f->link != LINK_ALIKE;
         char name[ID_SIZE];
         if (f == root || &view->findings[f->root] != root || f->kind != kind || !is_named ||
             count++ >= NAMED_MAX)
@@ -83,25 +83,30 @@ static uint32_t name_consequences(const struct view *view, const struct finding 
     return count;
 }
 
-/* Most consequences get no item of their own. */
-static void add_consequences(const struct view *view, const struct finding *root,
+/* Most consequences get no item of their own. A phone shows about 40 characters of a subject, where
+ * they matter more than the check that has noticed a dead node. */
+static void add_consequences(const struct view *view, const struct problem *root,
                              struct notice_item *item)
 {
     char names[LINE_SIZE];
-    uint32_t count = name_consequences(view, root, FINDING_SERVICE, names);
+    const char *added = item->text + strlen(item->text);
+    uint32_t count = name_consequences(view, root->finding, FINDING_SERVICE, names);
     if (count > 0)
         add_text(item, "; %s %s down as a result", names, count == 1 ? "is" : "are");
-    count = name_consequences(view, root, FINDING_NODE, names);
+    count = name_consequences(view, root->finding, FINDING_NODE, names);
     if (count > 0)
-        add_text(item, "; %u %s behind it (%s)", count, count == 1 ? "node is" : "nodes are",
-                 names);
+        add_text(item, "; %u %s behind it", count, count == 1 ? "node is" : "nodes are");
+    if (root->is_dead_node && added[0] != '\0')
+        text_format(item->brief, sizeof(item->brief), "is down%s", added);
+    if (count > 0)
+        add_text(item, " (%s)", names);
 }
 
 /* A receiver may not hear of the cause, so a consequence names it, and has its advice. */
 static void write_lasting(const struct notify_message *m, const struct notify_problem *problem,
                           struct notice_item *item)
 {
-    static const char *const handled[] = {"", "acknowledged", "in downtime", "in maintenance"};
+    static const char *const handled[] = {"", "acknowledged", "in downtime", "in maintenance", "tolerated"};
     const struct problem *row = row_of(m, problem), *root = row_of(m, notify_root(problem));
     if (notify_is_handled(m->receiver, problem))
         add_text(item, "(%s) ", handled[problem->quiet]);
@@ -113,7 +118,7 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
         add_text(item, "caused by %s; ", root->object);
     add_text(item, "%s", row->text);
     if (root == row && row->finding != NULL)
-        add_consequences(m->view, row->finding, item);
+        add_consequences(m->view, row, item);
     text_copy_words(item->advice, sizeof(item->advice),
                     (root->diagnosis.next[0] != '\0' ? root : row)->diagnosis.next);
     if (row->finding == NULL)
@@ -143,10 +148,35 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
     if (problem->state != STATE_OK)
         add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
+    text_copy(item->brief, sizeof(item->brief), item->text);
     if (text_starts_with(told->text, "is "))
         add_text(item, "; it was %s", told->text + strlen("is "));
     else if (told->text[0] != '\0')
         add_text(item, "; the problem was \"%s\"", told->text);
+}
+
+/* A warning that has lasted for days was not the reason for the actions of those days. */
+static bool may_cause_actions(const struct core *core, const struct notify_problem *problem)
+{
+    int32_t check = core_find_check(core, problem->object);
+    return check == NONE || (check_has_power(core_check(core, check)) &&
+                             health_of_check(core, check).serving != SERVING_YES);
+}
+
+static void add_history(const struct notify_message *m, uint32_t i, struct notice_item *item)
+{
+    const struct notify_problem *problem = problem_at(m, i);
+    const struct notified_problem *told = told_of(m, problem);
+    const struct problem *row = row_of(m, problem);
+    char first[TEXT_SIZE] = "";
+    if (may_cause_actions(m->view->core, problem))
+        notify_history_actions(m->view, problem->service, problem->node,
+            told != NULL && told->since_wall_ms != 0 ? told->since_wall_ms : problem->since_wall_ms,
+            item->actions);
+    if (i == 0 && row != NULL && row->finding != NULL)
+        notify_history_first(m->view, row->finding, first);
+    if (first[0] != '\0')
+        add_text(item, "; %s", first);
 }
 
 static void write_item(const struct notify_message *m, uint32_t i, struct notice_item *item)
@@ -165,6 +195,7 @@ static void write_item(const struct notify_message *m, uint32_t i, struct notice
         write_ended(m, problem, item);
     else
         write_lasting(m, problem, item);
+    add_history(m, i, item);
 }
 
 /* The node that a script for Nagios wants to hear of; of a service that is nowhere, its first. */
@@ -219,6 +250,12 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
     notice->past = write_past(m);
 }
 
+static bool is_view_only(const struct core *core, const char *key)
+{
+    struct object object;
+    return !object_find(core, key, &object) || !object_has_problem(core, &object);
+}
+
 /* A reminder may cover several incidents. login/link_routes.c serves the link. */
 void notify_message_link(const struct notify_message *m, const struct ticket_key *key,
                          struct notice *notice)
@@ -233,7 +270,8 @@ void notify_message_link(const struct notify_message *m, const struct ticket_key
         const struct notified_problem *told = told_of(m, problem_at(m, i));
         uint64_t incident = told == NULL ? m->due->incident : told->incident;
         struct object object;
-        if (!object_find(core, name, &object) || !object_has_problem(core, &object))
+        if ((object_find(core, name, &object) && object_cannot_be_silenced(core, &object)) ||
+ (core->rules < RULES_HEALTH && is_view_only(core, name)))
             continue;
         first = incident < first ? incident : first;
         last = incident > last ? incident : last;
@@ -254,6 +292,14 @@ struct record_item {
     char text[TEXT_SIZE];
 };
 
+static enum impact impact_of(const struct notify_message *m, const struct notify_problem *problem)
+{
+    const struct finding *f = row_of(m, problem) == NULL ? NULL : row_of(m, problem)->finding;
+    if (f == NULL || problem->state != STATE_CRITICAL)
+        return IMPACT_UNRECORDED;
+    return f->is_of_check && view_check_serves(m->view->core, f->check) ? IMPACT_SERVES : IMPACT_OUTAGE;
+}
+
 /* Only what a message can list keeps its text, so that the entry stays small. */
 static void fill_record(const struct notify_message *m, uint32_t i, struct record_item *to)
 {
@@ -272,6 +318,11 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
     to->details.text = to->text;
     to->details.since_wall_ms = notify_state_since_ms(problem);
     to->details.consequence = problem->cause != NULL;
+    if (m->view->core->rules < RULES_HEALTH)
+        return;
+    to->details.news_ms = problem->news_ms;
+    to->details.impact = impact_of(m, problem);
+    to->details.view_only = is_view_only(m->view->core, problem->object);
 }
 
 /* What is handled is only mentioned: if it has become worse, that is still news later. */

@@ -2,8 +2,10 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
+#include "orchestrator/status/notify/notify_recheck.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
@@ -56,7 +58,7 @@ static int32_t cause_of(const struct view *view, int32_t service, int64_t since_
         bool is_over = newest == NULL || changed_ms <= since_wall_ms ||
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
         if (ties[t].kind == DEPENDENCY_INHIBITED_BY &&
-            (other->verdict == STATE_CRITICAL || !is_over))
+            (view_service_fails(view->core, ties[t].other) || !is_over))
             return ties[t].other;
     }
     return NONE;
@@ -74,9 +76,11 @@ static void find_reasons(const struct view *view, const struct finding *f,
     if (f->kind != FINDING_SERVICE || !view_flaps(view, f->about.service, text))
         problem->state_wall_ms = problem->since_wall_ms;
     problem->is_unconnected = f->check != NONE && view_cannot_connect(view, f->check);
+    problem->news_ms = f->check == NONE ? 0 : check_news_ms(view->core, f->check);
+    problem->news_wall_ms = view_wall_ms(view, problem->news_ms);
     problem->rests = is_seen && view_rests(view, &newest);
     /* No other service can make a certificate expire. */
-    bool is_of_certificate = f->state == STATE_WARNING && f->is_of_check &&
+    bool is_of_certificate = f->is_of_check && (f->state == STATE_WARNING || view_check_serves(view->core, f->check)) &&
                              survey_views(view->core, f->check).by_cause[CAUSE_CERTIFICATE] != 0;
     if (f->about.service == NONE || is_of_certificate)
         return;
@@ -96,7 +100,7 @@ static enum dependence dependence_of(const struct view *view, const struct findi
         return DEPENDENCE_NONE;
     if (f->link == LINK_IMPLIED)
         return f->about.member == NONE ||
-                       core_member(view->core, f->about.member)->verdict == STATE_CRITICAL
+                       view_member_fails(view->core, f->about.member)
                    ? DEPENDENCE_MUTE
                    : DEPENDENCE_FULL;
     if (finding_is_behind_parent(view, f))
@@ -240,7 +244,7 @@ static bool only_checks_warn(const struct view *view, const struct object *about
     int32_t check = about->member == NONE
                         ? NONE
                         : view_main_check(core, core_member(core, about->member)->checks);
-    return check == NONE || !core_check(core, check)->failover ||
+    return check == NONE || !check_has_power(core_check(core, check)) ||
            notifications_find_notified(&view->feed->machine.notifications,
                                        core_check_id(core, core_check(core, check))) != NULL;
 }
@@ -291,6 +295,11 @@ static bool depends(const struct notify_problem *problem)
     return problem->dependence >= DEPENDENCE_FULL || problem->is_recovering;
 }
 
+static bool is_planned(const struct notify_problem *problem)
+{
+    return problem->quiet == QUIET_DOWNTIME || problem->quiet == QUIET_MAINTENANCE;
+}
+
 /* A check that reports again what it did before the outage of its node has not become worse. */
 static void date_changes(struct notify_problem *problem, const struct notify_problem *last,
                          int64_t now_wall_ms)
@@ -300,6 +309,7 @@ static void date_changes(struct notify_problem *problem, const struct notify_pro
     bool is_better = state_is_worse(last->state, problem->state);
     problem->worse_wall_ms = is_worse ? now_wall_ms : is_better ? 0 : last->worse_wall_ms;
     problem->better_wall_ms = is_better ? now_wall_ms : last->better_wall_ms;
+    problem->recheck_wall_ms = is_planned(last) && !is_planned(problem) ? now_wall_ms : last->recheck_wall_ms;
     problem->alone_wall_ms =
         depends(last) && (!depends(problem) || notify_is_mute(last) > notify_is_mute(problem))
             ? now_wall_ms
@@ -323,6 +333,12 @@ static void date(struct notify_problems *problems, const struct notify_problems 
         if (is_same)
             date_changes(problem, last, now_wall_ms);
     }
+}
+
+bool notify_problems_include(const struct notify_problems *problems, const char *key)
+{
+    const struct notify_problem *problem = find(problems, problems->count, key);
+    return problem != NULL && problem->state != STATE_OK;
 }
 
 /* Nobody else can tell whether it is over; of a controller that is alone there is nobody else. */
@@ -350,6 +366,11 @@ static void add_problem(struct notify_problems *problems, const struct view *vie
     *problem = (struct notify_problem){
         .state = from->state, .source = i, .inhibited_by = NONE, .service = NONE, .node = NONE};
     text_copy(problem->object, sizeof(problem->object), from->object);
+    const struct silence *silence = notifications_silence_by_name(
+        &view->feed->machine.notifications, from->object, view->now_wall_ms);
+    problem->quiet = silence_quiet(silence);
+    problem->is_worse_than_known = problem->quiet == QUIET_ACKNOWLEDGED && from->state == STATE_CRITICAL &&
+        view_was_minor_at(view, from->object, silence);
 }
 
 static uint32_t count_told(const struct notifications *notifications)
@@ -376,6 +397,7 @@ bool notify_problems_init(struct notify_problems *problems, struct view *view,
         add_ended(problems, view, room);
     link_causes(problems, view);
     date(problems, before, view->now_wall_ms);
+    notify_mark_unconfirmed(problems, view);
     return true;
 }
 

@@ -23,6 +23,9 @@ bool notify_problems_init(struct notify_problems *problems, struct view *view,
                           const struct notify_problems *before);
 void notify_problems_close(struct notify_problems *problems);
 
+/* Does the problem with this key still last? */
+bool notify_problems_include(const struct notify_problems *problems, const char *key);
+
 /* By the time zone of this machine. */
 struct notify_time notify_local_time(int64_t wall_ms);
 

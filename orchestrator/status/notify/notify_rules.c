@@ -14,6 +14,7 @@ enum {
     CLOCKS_DIFFER_MS = 60000, /* of controllers that led one after the other */
     ALONE_MS = 30000,         /* checks notice a repair one after the other */
     UNKNOWN_MS = 300000,      /* what was critical may still be, while there are no results */
+    POLL_MS = 1000, /* A result that confirms a problem adds nothing to the log. */
     REREAD_MS = 3000,         /* Meanwhile a source may report that the node has left. */
 };
 
@@ -157,6 +158,8 @@ static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_pro
     int64_t since_ms = is_bad_enough(receiver, STATE_WARNING) && !problem->is_unconnected
                            ? problem->since_wall_ms
                            : notify_state_since_ms(problem);
+    if (problem->quiet == QUIET_ACKNOWLEDGED) /* Only the news escalates. */
+        since_ms = max_of(since_ms, problem->news_wall_ms);
     return max_of(past(since_ms, now_ms) + receiver->after_ms,
                   past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
 }
@@ -174,7 +177,7 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
 {
     *due_ms = NEVER;
     if (notify_is_handled(receiver, problem) || knows_cause(receiver, problem) ||
-        is_unasked(problem) || !is_bad_enough(receiver, problem->state) ||
+        is_unasked(problem) || problem->is_unconfirmed || !is_bad_enough(receiver, problem->state) ||
         !notify_is_selected(receiver, problem))
         return NEWS_NONE;
     if (told == NULL) {
@@ -191,6 +194,11 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
     int64_t worse_ms = past(problem->worse_wall_ms, now_ms);
     if (problem->state == told->state && worse_ms > past(told->last_wall_ms, now_ms)) {
         *due_ms = worse_ms + receiver->after_ms;
+        return NEWS_NEW;
+    }
+    if (problem->news_ms > told->news_ms) {
+        *due_ms = max_of(past(problem->news_wall_ms, now_ms) + receiver->after_ms,
+                         past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
         return NEWS_NEW;
     }
     if (receiver->repeat_ms == 0 ||
@@ -236,6 +244,8 @@ static bool find_news(struct look *look)
     for (uint32_t i = 0; i < look->count; i++) {
         const struct notified_problem *told = reported_to(look, i);
         enum news news = judge(look->receiver, told, &look->problems[i], look->now_ms, &due_ms);
+        if (look->problems[i].is_unconfirmed)
+            wait_until(look, look->now_ms + POLL_MS);
         if (news != NEWS_NEW && news != NEWS_WORSE)
             continue;
         is_worse = is_worse || news == NEWS_WORSE;
@@ -345,7 +355,7 @@ static int rank_of(const struct look *look, uint32_t i)
                             : notify_is_handled(look->receiver, problem) || notify_is_mute(problem);
 }
 
-/* The worst first, and causes before their consequences. */
+/* The worst first, and causes before their consequences. Then the order of the status page decides, or, for what is over, its beginning. */
 static int by_importance(const void *a, const void *b, void *data)
 {
     const struct look *look = data;
@@ -353,12 +363,14 @@ static int by_importance(const void *a, const void *b, void *data)
     int rank[2];
     enum state state[2];
     bool follows[2];
+    int64_t order[2];
     for (int i = 0; i < 2; i++) {
         const struct notified_problem *told = reported_to(look, place[i]);
         const struct notify_problem *problem = &look->problems[place[i]];
         rank[i] = rank_of(look, place[i]);
         state[i] = rank[i] == 2 ? told->state : problem->state;
         follows[i] = rank[i] == 2 ? told->is_consequence : problem->cause != NULL;
+        order[i] = rank[i] == 2 ? told->since_wall_ms : (int64_t)problem->source;
     }
     if (rank[0] != rank[1])
         return rank[0] - rank[1];
@@ -366,6 +378,8 @@ static int by_importance(const void *a, const void *b, void *data)
         return state_is_worse(state[0], state[1]) ? -1 : 1;
     if (follows[0] != follows[1])
         return follows[0] ? 1 : -1;
+    if (order[0] != order[1])
+        return order[0] < order[1] ? -1 : 1;
     return (place[0] > place[1]) - (place[0] < place[1]);
 }
 

@@ -8,13 +8,14 @@
  *   3  at most one message in each `group_wait`, however much happens
  *   4  at once when it gets worse than was told, but like one that begins if its check gets no
  *      connection; that it gets better is no news; when it is as bad
- *      again after that, like one that begins
+ *      again after that, or has news (check_news.h), like one that begins
  *   5  again after each `repeat`, with all that lasts, as a reminder; not while nobody asks whether
  *      it does, outside of the hours of its check; nor is anybody told then of what is not known
  *   6  not while it is acknowledged, in downtime or in maintenance, or is being checked again after
  *      a repair, or adds nothing to a cause of which this receiver hears; if it still lasts when
- *      that ends, then. An acknowledgement covers consequences, but not that it becomes critical or
- *      that another check fails later, unless the receiver ignores that
+ *      that ends and its check has run again, then. An acknowledgement covers consequences, but not
+ *      that it becomes critical, has news, or that another check fails later,
+ *      unless the receiver ignores that
  *   7  not outside of `hours`; if it still lasts when they begin, then
  *   8  only if it is as bad as `severity`, and about what is selected
  *   9  when it is over, or no longer as bad as `severity`: whoever was told of it hears that,
@@ -45,6 +46,9 @@ struct notify_problem {
     int64_t worse_wall_ms;    /* when it was last seen to get worse; 0: it was not */
     int64_t better_wall_ms;   /* likewise */
     int64_t alone_wall_ms;    /* likewise, to cease to depend on a cause */
+    int64_t news_ms, news_wall_ms; /* check_news_ms, by both clocks */
+    int64_t recheck_wall_ms; /* when its downtime or maintenance was seen to have ended, or 0 */
+    bool is_unconfirmed; /* Its check, or that of a cause, has not confirmed it since then. */
     int32_t service, node;    /* what it is about; NONE */
     enum quiet quiet;         /* why nobody is told */
     bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it began or became critical since */
@@ -58,7 +62,7 @@ struct notify_problem {
     bool rests;              /* nobody asks now whether it lasts */
     bool may_be_scale_down;  /* It is about discovered nodes. */
     bool is_notified_once;
-    uint32_t source; /* the caller's */
+    uint32_t source; /* its place on the status page */
 };
 
 static inline bool notify_is_mute(const struct notify_problem *problem)

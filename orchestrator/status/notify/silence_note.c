@@ -23,7 +23,7 @@ enum quiet notifications_quiet_of(const struct view *view, const char *object,
         notifications_quiet(notifications_of(view), view->core, object, view->now_wall_ms, silence);
     for (uint32_t i = 0; quiet == QUIET_NOT && i < view->problem_count; i++) {
         const struct finding *f = view->problems[i].finding;
-        if (f->cause != NONE && finding_is_handled(f) &&
+        if ((f->cause != NONE || f->silence != NULL) && finding_is_handled(f) &&
             strcmp(view->problems[i].object, object) == 0) {
             quiet = f->quiet;
             *silence = f->silence;

@@ -6,7 +6,7 @@
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/status/view/view.h"
 
-/* notifications_quiet, including the acknowledgement of a problem that causes the object's. */
+/* notifications_quiet, including the silence of the cause or the check of the object's problem. */
 enum quiet notifications_quiet_of(const struct view *view, const char *object,
                                   const struct silence **silence);
 

@@ -141,28 +141,44 @@ static void say_silences(struct page *p, const char *name, const struct object *
     for (uint32_t i = 0; i < notifications_of(p)->silence_count; i++) {
         const struct silence *silence = &notifications_of(p)->silences[i];
         if (!silence_has_expired(silence, p->view->now_wall_ms) &&
-            (silence == now || is_same(&silence->about, object)))
+            (silence == now || (object_exists(object) ? is_same(&silence->about, object) : strcmp(silence->object, name) == 0)))
             say_silence(p, silence, name);
     }
 }
 
-/* As the list of problems has it. */
-static enum state state_of(const struct page *p, const char *name, const struct object *object)
+static const struct problem *find_problem(const struct page *p, const char *name)
 {
     for (uint32_t i = 0; i < p->view->problem_count; i++)
         if (strcmp(p->view->problems[i].object, name) == 0)
-            return p->view->problems[i].state;
-    return object_state(p->view->core, object);
+            return &p->view->problems[i];
+    return NULL;
+}
+
+static void write_head(struct page *p, const char *name, const struct object *object,
+                       const struct problem *problem)
+{
+    if (problem == NULL || object_exists(object)) {
+        piece_head(p, object, problem != NULL ? problem->state : object_state(p->view->core, object), name);
+        return;
+    }
+    page_section(p, "head", "");
+    page_title(p, problem->state, name);
+    page_paragraph(p, "problem");
+    put_text(p, problem->text);
+    page_paragraph_end(p);
+    page_section_end(p);
 }
 
 bool page_silence(struct page *p, const char *name)
 {
+    const struct problem *problem = find_problem(p, name);
+    bool is_view_only = problem != NULL && problem->finding->is_view_only;
     struct object object;
-    if (!object_find(p->view->core, name, &object))
+    if (!object_find(p->view->core, name, &object) && problem == NULL)
         return false;
-    bool has_problem = object_has_problem(p->view->core, &object);
+    bool has_problem = is_view_only || (object_exists(&object) && object_has_problem(p->view->core, &object));
     char command[2 * ID_SIZE];
-    piece_head(p, &object, state_of(p, name, &object), name);
+    write_head(p, name, &object, problem);
     page_section(p, "silences", "");
     page_paragraph(p, "recipients");
     if (!write_recipients(p, name))

@@ -45,7 +45,7 @@ static uint32_t count_services_down(const struct view *view, const struct findin
     uint32_t count = 0;
     for (const struct finding *f = view->findings; f < view->findings + view->problem_total; f++)
         count += f != root && &view->findings[f->root] == root && f->kind == FINDING_SERVICE &&
-                 f->state == STATE_CRITICAL;
+                 view_service_state(view, f->about.service) == STATE_CRITICAL;
     return count;
 }
 

@@ -7,6 +7,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -41,15 +42,17 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
     if (kind != FINDING_NOTE && kind != FINDING_REPAIRED && about.vip == NONE &&
         discovered_listing(view, about.node) == LISTING_GOING)
         return NONE;
-    if (named != NULL && !named->failover && state_is_worse((enum state)named->verdict, state))
+    if (named != NULL && (!check_has_power(named) || named->is_urgent) && state_is_worse((enum state)named->verdict, state))
         state = (enum state)named->verdict; /* the core caps it at warning */
+    bool is_down = kind == FINDING_SERVICE && view_service_fails(view->core, about.service);
     list[view->problem_total] = (struct finding){
         .kind = kind,
         .state = state,
         .about = about,
         .check = check,
         .note = NONE,
-        .is_of_check = named != NULL && (!named->failover || !view_cannot_connect(view, check)),
+        .down_ms = is_down ? core_service(view->core, about.service)->state_since_ms : NEVER_MS,
+        .is_of_check = named != NULL && (!check_has_power(named) || !view_cannot_connect(view, check)),
         .cause = NONE};
     return (int32_t)view->problem_total++;
 }
@@ -102,20 +105,31 @@ const char *finding_name(const struct view *view, const struct finding *f, char 
     return name;
 }
 
-const char *finding_key(const struct view *view, const struct finding *f, char key[ID_SIZE])
+/* A problem keeps the key under which it was notified. Earlier versions used the name of the row for
+ * a critical finding, and the first ones, which recorded no beginning, for every problem. */
+static bool has_key_of_check(const struct view *view, int32_t i, const char *row)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
+    const struct check *check = core_check(view->core, i);
+    const struct notified_problem *of_row = notifications_find_notified(notifications, row);
+    const struct notified_problem *own =
+        notifications_find_notified(notifications, core_check_id(view->core, check));
+    if (!check_has_power(check))
+        return own != NULL || of_row == NULL || of_row->since_wall_ms != 0;
+    if (own != NULL)
+        return own->impact != IMPACT_SERVES || !view_check_fails(view->core, i);
+    if (check->is_urgent && of_row != NULL)
+        return of_row->state != STATE_CRITICAL || of_row->impact == IMPACT_OUTAGE;
+    return of_row == NULL && view_check_serves(view->core, i);
+}
+
+const char *finding_key(const struct view *view, const struct finding *f, char key[ID_SIZE])
+{
     finding_name(view, f, key);
     if (!f->is_of_check)
         return key;
-    const struct check *check = core_check(view->core, f->check);
-    const char *id = core_check_id(view->core, check);
-    const struct notified_problem *of_target = notifications_find_notified(notifications, key);
-    /* Earlier versions recorded no beginning, and each problem under the name of its row. */
-    bool is_apart = check->failover ? of_target == NULL && check->verdict == STATE_WARNING
-                                    : of_target == NULL || of_target->since_wall_ms != 0;
-    if (is_apart || notifications_find_notified(notifications, id) != NULL)
-        text_copy(key, ID_SIZE, id);
+    if (has_key_of_check(view, f->check, key))
+        text_copy(key, ID_SIZE, core_check_id(view->core, core_check(view->core, f->check)));
     return key;
 }
 
@@ -128,14 +142,23 @@ int32_t finding_silent_check(const struct view *view, const struct finding *f)
     return check;
 }
 
+int64_t view_first_flap_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct budget *falls = &core_member_more(core, m)->falls;
+    uint32_t count = budget_used(falls, core->at_ms, service_settings(s)->flaps_window_ms);
+    uint32_t max = service_settings(s)->flaps_max;
+    return max > 0 && count >= max ? falls->at_ms[count - 1] : 0;
+}
+
 int64_t finding_since_ms(const struct view *view, const struct finding *f)
 {
     const struct core *core = view->core;
     if (f->kind == FINDING_REPAIRED)
         return view_back_ms(core, &f->about);
-    if (f->kind == FINDING_SERVICE &&
-        core_service(core, f->about.service)->verdict == STATE_CRITICAL)
-        return core_service(core, f->about.service)->state_since_ms;
+    if (finding_is_service_outage(f))
+        return f->down_ms;
     if (f->check != NONE && core_check_more(core, core_check(core, f->check))->partial.is_raised)
         return core_check_more(core, core_check(core, f->check))->partial.since_ms;
     if (f->check != NONE)
@@ -176,7 +199,7 @@ static int32_t find_failing_check(const struct core *core, int32_t member)
 {
     int32_t check = view_main_check(core, core_member(core, member)->checks);
     const struct check *found = check == NONE ? NULL : core_check(core, check);
-    return found != NULL && found->failover && found->verdict != STATE_WARNING ? check : NONE;
+    return found != NULL && check_has_power(found) && !view_check_serves(core, check) ? check : NONE;
 }
 
 /* What flaps is critical also while it is up, or it would be a new problem each time. */
@@ -240,7 +263,7 @@ static void find_members(struct view *view)
             (m->verdict == STATE_UNKNOWN && !m->is_known))
             continue;
         about.member = i;
-        if (m->verdict == STATE_CRITICAL)
+        if (view_member_fails(view->core, i))
             findings_add(view, FINDING_MEMBER, STATE_WARNING, about,
                          find_failing_check(view->core, i));
         else
@@ -373,7 +396,7 @@ static bool has_dissent(const struct view *view, int32_t i)
     struct diagnosis d;
     if (!survey_has_bad_opinion(core, i) || awaits_other_controllers(view, check) ||
         (check->scope == SCOPE_MEMBER &&
-         core_member(core, check->target)->verdict == STATE_CRITICAL))
+         view_member_fails(core, check->target)))
         return false;
     diagnose_check(core, i, &d);
     if (d.kind == DIAGNOSIS_NONE || d.kind == DIAGNOSIS_CUT_OFF || d.kind == DIAGNOSIS_ILL)
@@ -402,7 +425,7 @@ static void find_checks(struct view *view)
             is_expected_to_fail(core, check) || site_excuses_check(core, check))
             continue;
         bool is_of_standby =
-            check->scope == SCOPE_MEMBER && check->failover && check->verdict == STATE_CRITICAL &&
+            check->scope == SCOPE_MEMBER && check_has_power(check) && view_check_fails(core, i) &&
             (!core_is_active(core, check->target) ||
              view_service_state(view, core_member(core, check->target)->service) != STATE_CRITICAL);
         findings_add(view, FINDING_CHECK,

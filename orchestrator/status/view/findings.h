@@ -8,6 +8,7 @@
 #ifndef STATUS_VIEW_FINDINGS_H
 #define STATUS_VIEW_FINDINGS_H
 
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/view/view.h"
 
 /* After a repair, what failed with it has this long to be checked again. */
@@ -25,6 +26,7 @@ enum finding_kind {
     FINDING_DISSENT,  /* a check is ok, but not from all controllers */
     FINDING_REPAIRED, /* a node, member or service works again; its consequences await their checks
                        */
+    FINDING_KINDS /* Each needs a case in tests/problems/test_problem_kinds.c. */
 };
 
 enum finding_link {
@@ -40,6 +42,7 @@ struct finding {
     struct object about;
     int32_t check;         /* the failing check that it names; NONE */
     int32_t note;          /* in view.notes; NONE */
+    int64_t down_ms; /* when its service ceased to serve; NEVER_MS for any other finding */
     bool is_of_check;      /* that check is all that is wrong, and it is no outage of its target */
     bool is_notified_once; /* It causes no reminders. */
     /* problem_causes.c */
@@ -47,13 +50,15 @@ struct finding {
     enum finding_link link;
     int32_t root;          /* the end of that chain; itself if it has no cause */
     uint32_t consequences; /* of a root */
+    uint32_t services_down; /* among those consequences */
     bool is_recovering;    /* FINDING_REPAIRED, or a consequence of one */
     /* problem_handling.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
-    bool is_new_since_ack;         /* it began or became critical after the acknowledgement */
+    bool is_new_since_ack;         /* it began or became worse after the acknowledgement */
     enum state group_state;        /* of a root: the worst of its group */
     bool is_group_handled;
+    bool is_view_only; /* See notifications_is_view_only. */
 };
 
 /* Returns its place, or NONE if memory is exhausted or its node is about to be removed. Pointers to
@@ -74,6 +79,34 @@ void findings_add_of_objects(struct view *view);  /* services, addresses, nodes,
 void findings_link_causes(struct view *view);
 void findings_judge_handling(struct view *view);
 
+static inline bool view_service_fails(const struct core *core, int32_t service)
+{
+    return health_of_service(core, service).serving == SERVING_NO;
+}
+
+static inline bool view_member_fails(const struct core *core, int32_t member)
+{
+    return health_of_member(core, member).serving == SERVING_NO;
+}
+
+static inline bool view_check_fails(const struct core *core, int32_t check)
+{
+    return health_of_check(core, check).serving == SERVING_NO;
+}
+
+static inline bool view_check_serves(const struct core *core, int32_t check)
+{
+    return health_serves(health_of_check(core, check));
+}
+
+static inline bool finding_is_service_outage(const struct finding *f)
+{
+    return f->down_ms != NEVER_MS;
+}
+
+/* Had receivers been notified of this problem, but not as critical, when it was acknowledged? */
+bool view_was_minor_at(const struct view *view, const char *key, const struct silence *ack);
+
 static inline bool finding_is_handled(const struct finding *finding)
 {
     return finding->is_recovering || (finding->quiet != QUIET_NOT && !finding->is_new_since_ack);
@@ -82,19 +115,21 @@ static inline bool finding_is_handled(const struct finding *finding)
 /* Is it, or one of its causes, a node behind a parent that is down? */
 bool finding_is_behind_parent(const struct view *view, const struct finding *finding);
 
-/* Does the log accept an acknowledgement of it? Not of what only one controller knows. */
+/* Does the log accept an acknowledgement of it? */
 bool finding_can_be_acknowledged(const struct view *view, const struct finding *finding);
 
 /* "web", "web on n1", "node/n1/disk". */
 const char *finding_name(const struct view *view, const struct finding *finding,
                          char name[ID_SIZE]);
 
-/* Under which name receivers know it. An old warning and an outage of the same object are two
- * problems, and the warning stays the same one while the outage takes its row. */
+/* Returns its identity: receivers know it under this name, and a silence of this name covers it. An old finding and an outage of the same object are two problems, and the finding stays the same one while the outage takes its row. */
 const char *finding_key(const struct view *view, const struct finding *finding, char key[ID_SIZE]);
 
 /* Of a node that is down: the check that it names, or else any that gets no answer; NONE. */
 int32_t finding_silent_check(const struct view *view, const struct finding *finding);
+
+/* Returns the core time of the first recent failure of a member that flaps, or 0. */
+int64_t view_first_flap_ms(const struct core *core, int32_t member);
 
 /* In core time; 0: the state does not date it. */
 int64_t finding_since_ms(const struct view *view, const struct finding *finding);

@@ -50,8 +50,7 @@ static void index_findings(const struct links *l)
         if (f->kind == FINDING_REACH)
             l->reach[f->about.node] = i;
         if (f->kind == FINDING_NODE &&
-            (view_is_down(l->core, f->about.node) ||
-             core_node(l->core, f->about.node)->verdict == STATE_CRITICAL))
+            (view_is_down(l->core, f->about.node) || health_of_node(l->core, f->about.node).serving == SERVING_NO))
             l->node[f->about.node] = i;
     }
 }
@@ -114,7 +113,7 @@ static bool is_failing(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     if (s->run == RUN_ACTIVE && s->active != member)
         return view_is_down(core, m->node);
-    return m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN;
+    return !health_serves(health_of_member(core, member));
 }
 
 /* The finding that explains all members that fail, and in `node` where the first of them is. NONE
@@ -122,15 +121,16 @@ static bool is_failing(const struct core *core, int32_t member)
 static int32_t explain_members(const struct links *l, int32_t service, int32_t *node)
 {
     const struct service *s = core_service(l->core, service);
+    bool is_down = view_service_fails(l->core, service);
     int32_t found = NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (!is_failing(l->core, i))
             continue;
         int32_t cause = explain_member(l, i);
-        if (s->verdict != STATE_CRITICAL && (cause == NONE || found == NONE))
+        if (!is_down && (cause == NONE || found == NONE))
             cause = l->member[i] != NONE ? l->member[i] : cause;
         bool differs = found != NONE && links_root(l, found) != links_root(l, cause);
-        if (cause == NONE || (differs && s->verdict == STATE_CRITICAL))
+        if (cause == NONE || (differs && is_down))
             return NONE;
         if (found == NONE) {
             found = cause;
@@ -173,7 +173,7 @@ static bool stands_alone(const struct links *l, int32_t service)
            core_service(l->core, service)->rule == RULE_SITE_BUDGET ||
            replication_is_urgent(l->core, service) || view_flaps(l->view, service, text) ||
            (replication_problem(l->core, service, text) != NULL &&
-            core_service(l->core, service)->verdict != STATE_CRITICAL);
+            !view_service_fails(l->core, service));
 }
 
 /* Whether it fails in a way that the loss of another service can cause. The checks of a member
@@ -181,21 +181,20 @@ static bool stands_alone(const struct links *l, int32_t service)
 static bool may_depend(const struct core *core, const struct finding *f, int32_t member)
 {
     const struct service *s = core_service(core, f->about.service);
-    if (member != NONE && core_member(core, member)->verdict == STATE_CRITICAL &&
+    if (member != NONE && view_member_fails(core, member) &&
         core_node(core, core_member(core, member)->node)->verdict == STATE_CRITICAL)
         return true;
     if (f->check == NONE)
         return s->active == NONE || s->phase != PHASE_STEADY;
-    return core_check(core, f->check)->failover &&
-           core_check(core, f->check)->verdict != STATE_WARNING;
+    return check_has_power(core_check(core, f->check)) &&
+           !view_check_serves(core, f->check);
 }
 
 static void link_service(const struct links *l, int32_t i)
 {
     const struct finding f = *links_at(l, i);
-    const struct service *s = core_service(l->core, f.about.service);
     int32_t member = view_failing_member(l->core, f.about.service), node = NONE, cause = NONE;
-    bool only_warns = member == NONE || core_member(l->core, member)->verdict == STATE_WARNING;
+    bool only_warns = member == NONE || health_serves(health_of_member(l->core, member));
     if (f.cause != NONE || stands_alone(l, f.about.service))
         return;
     if (only_warns && f.check != NONE) {
@@ -203,7 +202,7 @@ static void link_service(const struct links *l, int32_t i)
         cause = explain_check(l, node, symptom_of(l, i));
         if (cause == NONE)
             cause = links_explain_by_restart(l, member, symptom_of(l, i));
-    } else if (!only_warns || s->verdict != STATE_CRITICAL) {
+    } else if (!only_warns || !view_service_fails(l->core, f.about.service)) {
         cause = explain_members(l, f.about.service, &node);
     }
     if (cause == NONE && only_warns && f.check == NONE)
@@ -228,7 +227,7 @@ static void link_standby(const struct links *l, int32_t i)
     int32_t cause = explain_member(l, f.about.member);
     if (cause == NONE)
         cause = links_explain_by_restart(l, f.about.member, symptom_of(l, i));
-    if (cause == NONE && core_member(l->core, f.about.member)->verdict == STATE_CRITICAL)
+    if (cause == NONE && view_member_fails(l->core, f.about.member))
         cause = links_explain_by_dependency(l, f.about.service, symptom_of(l, i));
     if (cause != NONE && f.state == STATE_CRITICAL)
         links_at(l, i)->state = STATE_WARNING; /* as if its other checks failed, too */
@@ -241,15 +240,15 @@ static void link_member_check(const struct links *l, int32_t i)
     const struct finding f = *links_at(l, i);
     const struct check *check = core_check(l->core, f.check);
     struct symptom symptom = symptom_of(l, i);
-    bool is_member_down = core_member(l->core, f.about.member)->verdict == STATE_CRITICAL;
+    bool is_member_down = view_member_fails(l->core, f.about.member);
     bool is_unconnected =
-        check->verdict != STATE_WARNING &&
+        !view_check_serves(l->core, f.check) &&
         (view_cannot_connect(l->view, f.check) || view_is_improving(l->view, f.check));
     int32_t owner =
         l->member[f.about.member] != NONE ? l->member[f.about.member] : l->service[f.about.service];
     int32_t cause = explain_check(l, f.about.node, symptom);
     if (cause == NONE && is_member_down &&
-        (is_unconnected || (check->failover && check->verdict == STATE_CRITICAL)))
+        (is_unconnected || (check_has_power(check) && view_check_fails(l->core, f.check))))
         cause = owner;
     if (cause == NONE)
         cause = links_explain_by_restart(l, f.about.member, symptom);
@@ -265,11 +264,12 @@ static void link_to_service(const struct links *l, int32_t i)
 {
     const struct finding *f = links_at(l, i);
     const struct service *s = core_service(l->core, f->about.service);
+    bool is_down = view_service_fails(l->core, f->about.service);
     bool is_taken = f->check != NONE && core_check(l->core, f->check)->asks_holder &&
                     !view_has_no_answer(l->view, f->check);
     if (f->about.vip != NONE
-            ? (s->verdict == STATE_CRITICAL || s->phase != PHASE_STEADY) && !is_taken
-            : s->verdict == STATE_CRITICAL && is_failing(l->core, f->about.member))
+            ? (is_down || s->phase != PHASE_STEADY) && !is_taken
+            : is_down && is_failing(l->core, f->about.member))
         links_add(l, i, l->service[f->about.service], LINK_RESULT);
 }
 
@@ -346,6 +346,7 @@ static void count_consequences(const struct links *l)
     for (int32_t i = 0; i < (int32_t)l->view->problem_total; i++) {
         int32_t root = list[i].root = links_root(l, i);
         list[root].consequences += root != i;
+        list[root].services_down += root != i && finding_is_service_outage(&list[i]);
         if (list[root].state == STATE_CRITICAL &&
             list[root].consequences > list[largest].consequences)
             largest = root;

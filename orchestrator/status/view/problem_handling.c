@@ -1,6 +1,8 @@
 /* Which problems are handled: acknowledged, in downtime or in maintenance. Each of these also
  * covers the consequences of its problem; an acknowledgement not what becomes critical later, nor
- * another check that begins to fail later. */
+ * another check or item that begins to fail later. */
+#include "orchestrator/core/verdicts/check_news.h"
+#include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/tolerance.h"
 #include "orchestrator/status/view/findings.h"
 
@@ -8,22 +10,20 @@
 
 bool finding_can_be_acknowledged(const struct view *view, const struct finding *f)
 {
-    return object_exists(&f->about) && object_has_problem(view->core, &f->about);
+    return f->is_view_only || (object_exists(&f->about) && object_has_problem(view->core, &f->about));
 }
 
 enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
 
 /* What receivers had been notified of when it was acknowledged. These times are in the log, whereas
  * core time stands still without a leader, so that its moments appear later than they were. */
-static enum known known_at(const struct view *view, const struct finding *f, int64_t wall_ms)
+static enum known known_at(const struct view *view, const char *key, int64_t wall_ms)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
     enum known known = KNOWN_NOT;
-    char name[ID_SIZE];
-    finding_key(view, f, name);
     for (uint32_t i = 0; i < notifications->receiver_count; i++) {
         const struct notified_problem *told =
-            notifications_notified(&notifications->receivers[i], name);
+            notifications_notified(&notifications->receivers[i], key);
         if (told == NULL || told->first_wall_ms > wall_ms)
             continue;
         if (told->state == STATE_CRITICAL && told->last_wall_ms <= wall_ms)
@@ -33,22 +33,68 @@ static enum known known_at(const struct view *view, const struct finding *f, int
     return known;
 }
 
+bool view_was_minor_at(const struct view *view, const char *key, const struct silence *ack)
+{
+    return known_at(view, key, ack->since_wall_ms) == KNOWN_BELOW_CRITICAL;
+}
+
+/* Earlier rules took a critical finding for an outage, so the upgrade gives it a new date. */
+static bool was_outage_for(const struct view *view, const struct finding *f, const struct silence *ack)
+{
+    return ack->since_at_ms == 0 && f->check != NONE && core_check(view->core, f->check)->is_urgent &&
+           health_of_check(view->core, f->check).serving == SERVING_YES;
+}
+
 /* is_inherited: it is the acknowledgement of a cause. */
 static bool is_new_since(const struct view *view, const struct finding *f,
                          const struct silence *ack, bool is_inherited)
 {
-    char text[TEXT_SIZE];
-    bool is_later = view_wall_ms(view, finding_since_ms(view, f)) > ack->since_wall_ms;
+    char text[TEXT_SIZE], key[ID_SIZE];
+    finding_key(view, f, key);
     if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
-        return known_at(view, f, ack->since_wall_ms) == KNOWN_BELOW_CRITICAL;
+        return ack->about.check != NONE || view_was_minor_at(view, key, ack);
     /* What is behind a failed parent stops answering bit by bit, which is no news. */
-    if (!is_later || (f->cause != NONE && f->link == LINK_IMPLIED) ||
+    if ((f->cause != NONE && f->link == LINK_IMPLIED) ||
         (is_inherited && f->about.service == NONE && finding_is_behind_parent(view, f)))
         return false;
+    if (f->kind == FINDING_NOTE) /* It has no date. */
+        return f->state == STATE_CRITICAL && view_was_minor_at(view, key, ack);
+    if (f->check != NONE && check_news_ms(view->core, f->check) > ack->since_at_ms)
+        return true;
+    if (view_wall_ms(view, finding_since_ms(view, f)) <= ack->since_wall_ms)
+        return false;
+    if (was_outage_for(view, f, ack))
+        return view_was_minor_at(view, key, ack) || view_was_minor_at(view, ack->object, ack);
     if (f->state == STATE_CRITICAL)
-        return known_at(view, f, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
-    return f->kind == FINDING_CHECK && f->cause == NONE && ack->about.check == NONE &&
-           known_at(view, f, ack->since_wall_ms) == KNOWN_NOT;
+        return known_at(view, key, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
+    bool is_other = ack->about.check == NONE ? f->kind == FINDING_CHECK
+                                             : f->kind != FINDING_CHECK && !f->is_of_check;
+    return is_other && f->cause == NONE && known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
+}
+
+/* The silence of a check covers the problem that names it, whichever row shows that. */
+static struct object with_check(const struct finding *f)
+{
+    struct object object = f->about;
+    object.check = f->check != NONE ? f->check : object.check;
+    return object;
+}
+
+static const struct silence *find_by_name(const struct view *view, const struct finding *f)
+{
+    char name[ID_SIZE];
+    return notifications_silence_by_name(&view->feed->machine.notifications,
+                                         finding_name(view, f, name), view->now_wall_ms);
+}
+
+static const struct silence *find_own_ack(const struct view *view, const struct finding *f)
+{
+    struct object object = with_check(f);
+    if (object_exists(&object))
+        return notifications_acknowledged(&view->feed->machine.notifications, &object,
+                                          view->now_wall_ms);
+    const struct silence *silence = find_by_name(view, f);
+    return silence_quiet(silence) == QUIET_ACKNOWLEDGED ? silence : NULL;
 }
 
 /* The newest acknowledgement of it or of one of its causes; NULL. */
@@ -62,13 +108,63 @@ static const struct silence *find_ack(const struct view *view, const struct sile
     return newest;
 }
 
+static bool fails_unplanned(const struct view *view, int32_t check)
+{
+    const struct silence *silence;
+    struct object object = OBJECT_NONE;
+    object.check = check;
+    object_complete(view->core, &object);
+    return check_has_power(core_check(view->core, check)) && view_check_fails(view->core, check) &&
+           notifications_planned(&view->feed->machine.notifications, view->core, &object,
+                                 view->now_wall_ms, &silence) == QUIET_NOT;
+}
+
+/* The downtime of one check must not hide an outage that other checks find, too. */
+static bool has_other_evidence(const struct view *view, const struct finding *f)
+{
+    const struct core *core = view->core;
+    if (f->about.check != NONE || view_check_serves(core, f->check) ||
+        (f->is_of_check && !check_has_power(core_check(core, f->check))))
+        return false;
+    if (f->about.service == NONE) {
+        int32_t i = survey_first_check(core, f->about.node);
+        while (i != NONE && !fails_unplanned(view, i))
+            i = survey_next_check(core, i);
+        return i != NONE;
+    }
+    const struct service *s = core_service(core, f->about.service);
+    for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
+        if (f->about.member != NONE ? m != f->about.member : core_is_idle(core, m))
+            continue;
+        for (int32_t i = core_member(core, m)->checks; i != NONE; i = core_check(core, i)->next)
+            if (fails_unplanned(view, i))
+                return true;
+    }
+    return false;
+}
+
+static enum quiet find_own_planned(const struct view *view, const struct finding *f,
+                                   const struct silence **silence)
+{
+    const struct notifications *notifications = &view->feed->machine.notifications;
+    struct object object = with_check(f);
+    if (!object_exists(&object)) {
+        *silence = find_by_name(view, f);
+        return silence_quiet(*silence) == QUIET_DOWNTIME ? QUIET_DOWNTIME : QUIET_NOT;
+    }
+    enum quiet quiet =
+        notifications_planned(notifications, view->core, &object, view->now_wall_ms, silence);
+    if (quiet != QUIET_DOWNTIME || (*silence)->about.check == NONE || !has_other_evidence(view, f))
+        return quiet;
+    return notifications_planned(notifications, view->core, &f->about, view->now_wall_ms, silence);
+}
+
 /* The downtime or maintenance of it, or of one of its causes. */
 static enum quiet find_planned(const struct view *view, const struct finding *f,
                                const struct silence **silence)
 {
     for (;; f = &view->findings[f->cause]) {
-        enum quiet quiet = notifications_planned(&view->feed->machine.notifications, view->core,
-                                                 &f->about, view->now_wall_ms, silence);
+        enum quiet quiet = find_own_planned(view, f, silence);
         if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE)
             return quiet;
     }
@@ -78,10 +174,14 @@ static void judge_all(struct view *view)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
     const struct silence **own = calloc(view->problem_total + 1, sizeof(const struct silence *));
+    char name[ID_SIZE];
     view->has_failed |= own == NULL;
-    for (uint32_t i = 0; own != NULL && i < view->problem_total; i++)
-        own[i] =
-            notifications_acknowledged(notifications, &view->findings[i].about, view->now_wall_ms);
+    for (uint32_t i = 0; own != NULL && i < view->problem_total; i++) {
+        struct finding *f = &view->findings[i];
+        own[i] = find_own_ack(view, f);
+        f->is_view_only = f->check == NONE &&
+            notifications_is_view_only(notifications, view->core, finding_name(view, f, name));
+    }
     for (int32_t i = 0; own != NULL && i < (int32_t)view->problem_total; i++) {
         struct finding *f = &view->findings[i];
         if (object_cannot_be_silenced(view->core, &f->about))
@@ -96,7 +196,7 @@ static void judge_all(struct view *view)
     free(own);
 }
 
-/* "Many at once" cannot be acknowledged itself; it is once all that failed is handled. */
+/* "Many at once" needs no acknowledgement of its own once all that failed is handled. */
 static void judge_summary(struct view *view)
 {
     struct finding *many = NULL;

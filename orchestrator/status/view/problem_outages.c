@@ -24,7 +24,7 @@ static bool is_confirmed(const struct links *l, const struct check *check, int64
         return node != NONE && core_node(l->core, node)->reach == REACH_DOWN;
     int32_t i = check->scope == SCOPE_MEMBER ? core_member(l->core, check->target)->checks : NONE;
     for (; i != NONE; i = core_check(l->core, i)->next)
-        if (core_check(l->core, i)->verdict == STATE_CRITICAL && !is_outdated(l, i, back_ms))
+        if (view_check_fails(l->core, i) && !is_outdated(l, i, back_ms))
             return true;
     return false;
 }
@@ -49,7 +49,7 @@ static bool is_older(struct symptom symptom, int64_t down_ms)
 /* An improving check no longer says why it failed. */
 static bool is_improving(const struct links *l, int32_t check)
 {
-    return check != NONE && core_check(l->core, check)->verdict != STATE_WARNING &&
+    return check != NONE && !view_check_serves(l->core, check) &&
            view_is_improving(l->view, check);
 }
 
@@ -136,9 +136,10 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
         const struct service *other = core_service(l->core, ties[t].other);
         if (ties[t].kind == DEPENDENCY_AFTER || ties[t].kind == DEPENDENCY_APART)
             continue;
-        if (other->verdict == STATE_CRITICAL && !is_older(symptom, other->state_since_ms))
+        bool is_down = view_service_fails(l->core, ties[t].other);
+        if (is_down && !is_older(symptom, other->state_since_ms))
             return l->service[ties[t].other];
-        if (other->verdict != STATE_CRITICAL && awaits_check(l, symptom, other->back_ms))
+        if (!is_down && awaits_check(l, symptom, other->back_ms))
             about.service = ties[t].other;
     }
     if (about.service == NONE)
@@ -156,7 +157,7 @@ int32_t links_explain_by_restart(const struct links *l, int32_t member, struct s
     struct object about = OBJECT_NONE;
     about.member = member;
     if (m->verdict != STATE_WARNING || symptom.check == NONE || symptom.since_ms >= m->since_ms ||
-        core_check(l->core, symptom.check)->verdict != STATE_CRITICAL ||
+        !view_check_fails(l->core, symptom.check) ||
         !is_unconnected(l, symptom) || !awaits_check(l, symptom, m->since_ms))
         return NONE;
     return findings_add(l->view, FINDING_REPAIRED, STATE_WARNING, about, NONE);

@@ -95,8 +95,7 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
         problem_write_partial(core, check, text);
     else
         text_format_words(text, LINE_SIZE,
-                          core_check(core, check)->verdict == STATE_CRITICAL ? _("%s fails%s: %s")
-                          : core_check(core, check)->verdict == STATE_WARNING
+                          view_check_fails(core, check) ? _("%s fails%s: %s") : view_check_serves(core, check)
                               ? _("%s warns%s: %s")
                               : _("%s has no result%s: %s"),
                           core_check_name(core, core_check(core, check)), place,
@@ -109,7 +108,7 @@ static void diagnose_named_check(const struct view *view, const struct finding *
                                  struct diagnosis *diagnosis)
 {
     const struct check *check = f->is_of_check ? core_check(view->core, f->check) : NULL;
-    if (check != NULL && !check->failover && check->verdict != STATE_UNKNOWN &&
+    if (check != NULL && !check_has_power(check) && check->verdict != STATE_UNKNOWN &&
         (f->cause == NONE || f->link == LINK_ALIKE))
         diagnose_check(view->core, f->check, diagnosis);
 }
@@ -210,15 +209,15 @@ static void append_lost_vip(const struct view *view, int32_t service, struct pro
     append(problem, text);
 }
 
-static void write_spread(const struct view *view, const struct service *s, const char *why,
+static void write_spread(const struct view *view, const struct service *s, enum rule rule, const char *why,
                          struct problem *problem)
 {
     char text[LINE_SIZE];
     int32_t working = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        working += core_member(view->core, i)->verdict <= STATE_WARNING;
+        working += health_serves(health_of_member(view->core, i));
     text_format(text, sizeof(text), _("%d of %d members work"), working, s->member_count);
-    if (!text_starts_with(why, text)) /* else the rule says so, too */
+    if (rule != RULE_HEALTHY) /* else the rule says so, too */
         append(problem, text);
     append(problem, why);
 }
@@ -231,12 +230,12 @@ static void write_service(const struct view *view, const struct finding *f, stru
     char why[LINE_SIZE], nodes[LINE_SIZE], text[2 * LINE_SIZE];
     const char *node = core_active_nodes(view->core, i, nodes);
     enum rule rule = view_service_rule(view, i, why);
-    if (s->verdict == STATE_CRITICAL && (s->is_spread || s->active != NONE) &&
-        (member == NONE || core_member(view->core, member)->verdict != STATE_CRITICAL))
+    if (view_service_fails(view->core, i) && (s->is_spread || s->active != NONE) &&
+        (member == NONE || !view_member_fails(view->core, member)))
         append_lost_vip(view, i, problem);
     append_failing_member(view, f, problem);
     if (s->is_spread) {
-        write_spread(view, s, why, problem);
+        write_spread(view, s, rule, why, problem);
     } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET) {
         append(problem, why);
     } else if (node == NULL || s->phase != PHASE_STEADY || rule == RULE_NEWEST_DATA) {
@@ -258,11 +257,13 @@ static void write_service(const struct view *view, const struct finding *f, stru
     }
 }
 
-/* While it is up, only the journal knows which check keeps failing. */
-static void append_last_failure(const struct view *view, int32_t service, struct problem *problem)
+/* While it is up, only the journal knows which check keeps failing. The node may be NULL. */
+static void append_last_failure(const struct view *view, int32_t service, const char *node,
+                                struct problem *problem)
 {
     char prefix[ID_SIZE], text[2 * LINE_SIZE];
-    text_format(prefix, sizeof(prefix), "%s/", service_name(core_service(view->core, service)));
+    text_format(prefix, sizeof(prefix), "%s/%s%s", service_name(core_service(view->core, service)),
+                node == NULL ? "" : node, node == NULL ? "" : "/");
     for (uint32_t i = lines_count(view->feed->lines); i > 0; i--) {
         const struct line *line = lines_at(view->feed->lines, i - 1);
         if (line->severity != SEVERITY_ERROR || strcmp(line->event, event_name(EVENT_CHECK)) != 0 ||
@@ -300,7 +301,7 @@ static void describe_service(const struct view *view, const struct finding *f,
     if (is_flapping)
         append(problem, flaps);
     if (is_up)
-        append_last_failure(view, i, problem);
+        append_last_failure(view, i, NULL, problem);
 }
 
 static void describe_member(const struct view *view, const struct finding *f,
@@ -320,8 +321,10 @@ static void describe_unready(const struct view *view, const struct finding *f,
         fit_best(view->core, f->about.service, core_service(view->core, f->about.service)->active);
     char reason[TEXT_SIZE];
     core_is_ready(view->core, best, reason);
-    set_text(problem, "no standby is ready; on %s, %s",
-             view_node_name(view, core_member(view->core, best)->node), reason);
+    const char *node = view_node_name(view, core_member(view->core, best)->node);
+    set_text(problem, "no standby is ready; on %s, %s", node, reason);
+    if (view_first_flap_ms(view->core, best) != 0)
+        append_last_failure(view, f->about.service, node, problem);
 }
 
 static void describe_vip(const struct view *view, const struct finding *f, struct problem *problem)
@@ -359,11 +362,12 @@ static void describe_node(const struct view *view, const struct finding *f, stru
     view_diagnose_node(view, f->about.node, &problem->diagnosis);
     enum diagnosis_kind kind = problem->diagnosis.kind;
     bool is_down = view_is_down(view->core, f->about.node);
+    problem->is_dead_node = is_down && f->cause == NONE && (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT);
     if (is_down && f->cause != NONE)
         set_text(problem, "is unreachable behind %s (%s)",
                  view_node_name(view, view->findings[f->cause].about.node),
                  write_silence(view, f, text));
-    else if (is_down && (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT))
+    else if (problem->is_dead_node)
         set_text(problem, "is down (%s)", write_silence(view, f, text));
     else if (f->check == NONE)
         set_text(problem, "its checks have no result yet");

@@ -12,6 +12,21 @@ static int compare_states(enum state a, enum state b)
     return a == b ? 0 : state_is_worse(a, b) ? -1 : 1;
 }
 
+/* Of services that are down, the likely culprit comes first: it has taken others with it, or it has
+ * failed before them. Their findings are adjacent, so the order stays total. */
+static int compare_roots(const struct finding *x, const struct finding *y)
+{
+    if (x->group_state != y->group_state)
+        return compare_states(x->group_state, y->group_state);
+    if (x->kind == FINDING_SERVICE && y->kind == FINDING_SERVICE) {
+        if (x->services_down != y->services_down)
+            return x->services_down > y->services_down ? -1 : 1;
+        if (x->down_ms != y->down_ms)
+            return x->down_ms < y->down_ms ? -1 : 1;
+    }
+    return x < y ? -1 : 1;
+}
+
 /* New groups first, then the worst; each root before its consequences. */
 static int compare_findings(const void *a, const void *b, void *data)
 {
@@ -21,9 +36,7 @@ static int compare_findings(const void *a, const void *b, void *data)
     if (x->is_group_handled != y->is_group_handled)
         return x->is_group_handled ? 1 : -1;
     if (x != y)
-        return x->group_state != y->group_state ? compare_states(x->group_state, y->group_state)
-               : x < y                          ? -1
-                                                : 1;
+        return compare_roots(x, y);
     if (i == list[i].root || k == list[k].root)
         return (k == list[k].root) - (i == list[i].root);
     if (finding_is_handled(&list[i]) != finding_is_handled(&list[k]))

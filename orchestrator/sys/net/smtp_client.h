@@ -32,6 +32,8 @@ struct smtp_mail { /* everything is copied, but for is_refused */
     int64_t timeout_ms; /* for everything, resolution of the name included */
 };
 
+#define SMTP_ERR_SENDER ERR_INVALID /* The server has refused the sender. */
+
 /* Once, never from inside smtp_start. err 0: the server has it for at least one of the recipients;
  * may_help says that it refused others, of which text names the first; else text is what it said.
  * Otherwise text says why not, and may_help

@@ -1,0 +1,54 @@
+#include "orchestrator/status/notify/link_problems.h"
+
+#include "orchestrator/status/view/findings.h"
+
+enum { AS_CAUSE = 1, AS_CONSEQUENCE = 2 }; /* Several findings may have one key. */
+
+static bool is_of_link(const struct view *view, const struct ticket *ticket,
+                       const struct notified_problem *told)
+{
+    struct object object;
+    if (told->incident < ticket->number >> 32 || told->incident > (ticket->number & UINT32_MAX))
+        return false;
+    return (object_find(view->core, told->object, &object) && object_has_problem(view->core, &object)) ||
+           notifications_is_view_only(&view->feed->machine.notifications, view->core, told->object);
+}
+
+/* Returns the place of a finding among the problems of the receiver, or NONE. */
+static int32_t find_place(const struct view *view, const struct notified_receiver *receiver,
+                          int32_t finding)
+{
+    char key[ID_SIZE];
+    const struct notified_problem *told =
+        notifications_notified(receiver, finding_key(view, &view->findings[finding], key));
+    return told == NULL ? NONE : (int32_t)(told - receiver->problems);
+}
+
+uint32_t link_problems_gather(const struct view *view, const struct ticket *ticket,
+                              const struct notified_problem *problems[SILENCES_MAX])
+{
+    const struct notified_receiver *receiver =
+        notifications_receiver(&view->feed->machine.notifications, ticket->subject);
+    bool is_included[TOLD_MAX] = {false};
+    uint8_t roles[TOLD_MAX] = {0};
+    uint32_t count = 0;
+    if (receiver == NULL)
+        return 0;
+    for (uint32_t i = 0; i < receiver->count; i++)
+        is_included[i] = is_of_link(view, ticket, &receiver->problems[i]);
+    for (int32_t i = 0; i < (int32_t)view->problem_total; i++) {
+        int32_t place = find_place(view, receiver, i);
+        bool has_cause = false;
+        if (place == NONE)
+            continue;
+        for (int32_t c = view->findings[i].cause; c != NONE; c = view->findings[c].cause) {
+            int32_t cause = find_place(view, receiver, c);
+            has_cause |= cause != NONE && is_included[cause];
+        }
+        roles[place] |= has_cause ? AS_CONSEQUENCE : AS_CAUSE;
+    }
+    for (uint32_t i = 0; i < receiver->count && count < SILENCES_MAX; i++)
+        if (is_included[i] && roles[i] != AS_CONSEQUENCE)
+            problems[count++] = &receiver->problems[i];
+    return count;
+}

@@ -1,0 +1,65 @@
+#include "orchestrator/status/notify/notify_recheck.h"
+
+#include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/status/view/findings.h"
+
+#include <stdlib.h>
+
+int32_t notify_check_to_repeat(const struct view *view, const struct notify_problem *problem)
+{
+    const struct finding *f =
+        problem->source == NOTIFY_NO_SOURCE ? NULL : view->problems[problem->source].finding;
+    if (f == NULL || problem->recheck_wall_ms == 0 || problem->rests)
+        return NONE;
+    return f->kind == FINDING_NODE ? finding_silent_check(view, f) : f->check;
+}
+
+/* Returns a flag for each check, which the caller frees, or NULL if memory is exhausted. */
+static bool *find_passive_checks(const struct view *view)
+{
+    const ProtobufCBinaryData policy = machine_policy_bytes(&view->feed->machine);
+    struct part_walk checks = part_walk(&policy, POLICY_CHECKS);
+    struct policy_part check;
+    bool *is_passive = calloc(view->core->shape.checks + 1, sizeof(bool));
+    for (uint32_t i = 0; is_passive != NULL && i < view->core->shape.checks && part_next(&checks, &check); i++)
+        is_passive[i] = check.kind == EPHOR__CHECK_KIND__PASSIVE;
+    return is_passive;
+}
+
+/* Ephor cannot repeat a passive check, so waiting would only delay the message. */
+static void exempt_passive(struct notify_problems *problems, const struct view *view)
+{
+    bool *is_passive = NULL;
+    for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
+        int32_t check = p->recheck_wall_ms == view->now_wall_ms ? notify_check_to_repeat(view, p) : NONE;
+        if (check != NONE && is_passive == NULL)
+            is_passive = find_passive_checks(view);
+        if (check != NONE && is_passive != NULL && is_passive[check])
+            p->recheck_wall_ms = 0;
+    }
+    free(is_passive);
+}
+
+/* A check that only other
+ * controllers run gets a fixed time. */
+static bool awaits_result(const struct view *view, const struct notify_problem *problem)
+{
+    enum { ELSEWHERE_MS = 10000, AWAITED_MS = 120000 };
+    int64_t age_ms = view->now_wall_ms - problem->recheck_wall_ms;
+    int32_t check = age_ms < 0 || age_ms >= AWAITED_MS ? NONE : notify_check_to_repeat(view, problem);
+    struct observed result;
+    if (check == NONE)
+        return false;
+    if (!view_result(view, check, &result))
+        return age_ms < ELSEWHERE_MS;
+    return result.started_wall_ms < problem->recheck_wall_ms ||
+           state_is_worse((enum state)core_check(view->core, check)->verdict, (enum state)result.state);
+}
+
+void notify_mark_unconfirmed(struct notify_problems *problems, const struct view *view)
+{
+    exempt_passive(problems, view);
+    for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++)
+        for (const struct notify_problem *c = p; c != NULL && !p->is_unconfirmed; c = c->cause)
+            p->is_unconfirmed = p->recheck_wall_ms != 0 && awaits_result(view, c);
+}

@@ -1,0 +1,95 @@
+/* What a message begins with, what it says about Ephor's actions, and receivers that fail. */
+#include "tests/problems/on_call.h"
+
+static void fail_service(int service)
+{
+    report_failure(2 * (uint32_t)service, EPHOR__CAUSE__CAUSE_WRONG);
+    report_failure(2 * (uint32_t)service + 1, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+TEST(page_and_message_lead_with_the_service_that_failed_first, .rows = 2)
+{
+    struct view view;
+    on_call_begin();
+    fail_service(_i);
+    pass_seconds(1);
+    fail_service(1 - _i);
+    pass_seconds(NOTIFIED_S);
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    ck_assert_str_eq(view.problems[0].object, _i == 0 ? "web" : "batch");
+    view_close(&view);
+    ck_assert_uint_eq(pager.problems, 1);
+    ASSERT_CONTAINS(pager.title, _i == 0 ? "] web:" : "] batch:");
+    ASSERT_CONTAINS(pager.details, _i == 0 ? "web failed first of 2" : "batch failed first of 2");
+}
+
+TEST(simultaneous_and_distant_failures_have_no_first, .rows = 2)
+{
+    on_call_begin();
+    fail_service(0);
+    pass_seconds(_i * 61);
+    fail_service(1);
+    pass_seconds(NOTIFIED_S);
+    ck_assert_ptr_null(strstr(pager.details, "failed first"));
+}
+
+static void follow_orders(void)
+{
+    Ephor__Tick tick = EPHOR__TICK__INIT;
+    pass_seconds(1);
+    play_fact(&play, FACT_OF(TICK, tick, &tick));
+    while (play_outcome(&play, RESULT_DONE))
+        continue;
+}
+
+TEST(a_standby_that_flaps_names_the_check_the_restarts_and_the_move)
+{
+    on_call_policy()->services[0]->flaps_max = 4;
+    on_call_policy()->services[0]->flaps_window_ms = 600000;
+    on_call_begin();
+    for (int crash = 0; crash < 4; crash++) {
+        report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
+        follow_orders();
+        play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+        for (int second = 0; second < 20; second++)
+            follow_orders();
+    }
+    ASSERT_CONTAINS(pager.title, "no standby is ready");
+    ASSERT_CONTAINS(pager.details, "web/n1/http was last");
+    ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n1 3 times; moved web from n1 to n2\n");
+}
+
+TEST(actions_before_a_problem_are_left_out)
+{
+    on_call_begin();
+    for (int outage = 0; outage < 2; outage++) {
+        report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+        follow_orders();
+        pass_seconds(NOTIFIED_S);
+        ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2\n");
+        play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+        pass_seconds(ESCALATION_S);
+        ck_assert_uint_eq(pager.recoveries, outage + 1);
+        ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2\n");
+    }
+}
+
+TEST(a_repaired_receiver_is_no_problem_any_more)
+{
+    on_call_begin();
+    pager.is_broken = true;
+    play_opinion(&play, WEB_ON_N2, STATE_WARNING, "slow");
+    pass_seconds(40);
+    play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+    pass_seconds(2 * ESCALATION_S);
+    ASSERT_CONTAINS(boss.title, "receiver pager: cannot be notified");
+    ck_assert_uint_le(pager.attempts, 12);
+    pager.is_broken = false;
+    pass_seconds(2 * ESCALATION_S);
+    ASSERT_CONTAINS(boss.title, "[OK] receiver pager");
+    ASSERT_CONTAINS(pager.details, "it has missed messages");
+    ck_assert_uint_eq(pager.problems, 0);
+    ck_assert_uint_eq(pager.recoveries, 1);
+}
+
+SUITE(.teardown = on_call_end);

@@ -1,0 +1,298 @@
+/* Every kind of problem escalates, unless its link is confirmed or its key gets a downtime. */
+#include "orchestrator/core/rules/budget.h"
+#include "tests/problems/on_call.h"
+
+enum { FLAPS_MAX = 3 };
+#define DAY_S INT64_C(86400)
+
+static void report_share(uint32_t check, Ephor__Cause cause)
+{
+    Ephor__OpinionChange change = opinion_of(check, STATE_OK, EPHOR__CAUSE__CAUSE_NONE);
+    change.failing = FAILING_PARTLY;
+    change.failing_percent = 30;
+    change.failure_cause = cause;
+    report_opinion(&change);
+}
+
+static void service_is_down(void)
+{
+report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
+}
+
+static void service_warns(void)
+{
+play_opinion(&play, WEB_ON_N1, STATE_WARNING, "slow");
+}
+
+static void service_warns_and_fails(void)
+{
+service_warns();
+pass_seconds(NOTIFIED_S);
+report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+static void service_is_unknown(void)
+{
+play_opinion(&play, WEB_ON_N1, STATE_UNKNOWN, "wrong password");
+}
+
+static void service_flaps(void)
+{
+for (int i = 0; i < FLAPS_MAX; i++)
+budget_spend(&core_change_member(played_core(), core_member(played_core(), 0))->falls, played_core()->at_ms);
+}
+
+static void certificate_expires(void)
+{
+report_expiry(WEB_ON_N1);
+report_expiry(WEB_ON_N2);
+}
+
+static void requests_fail_at_times(void)
+{
+report_share(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+static void changed_check_fails(void)
+{
+core_check(played_core(), WEB_ON_N1)->probation = PROBATION_OPEN;
+service_is_down();
+}
+
+static void standby_is_down(void)
+{
+report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+}
+
+static void standby_warns(void)
+{
+play_opinion(&play, WEB_ON_N2, STATE_WARNING, "slow");
+}
+
+static void standby_is_unready(void)
+{
+play_ready(&play, "web", "n2", "no such interface");
+}
+
+static void address_is_foreign(void)
+{
+core_vip(played_core(), 0)->phase = VIP_FREE;
+core_vip(played_core(), 0)->is_foreign = true;
+}
+
+static void address_fails(void)
+{
+report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+static void node_is_down(void)
+{
+report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_SILENT);
+report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_SILENT);
+play_reach(&play, "n1", false, "timed out");
+}
+
+static void disk_is_full(void)
+{
+core_check(played_core(), PING_OF_N1)->failover = false;
+report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+static void node_loses_packets(void)
+{
+report_share(PING_OF_N1, EPHOR__CAUSE__CAUSE_LOSS);
+}
+
+static void login_fails(void)
+{
+play_reach(&play, "n3", false, "wrong key");
+}
+
+static void controller_is_absent(void)
+{
+play_board(&play);
+play.controller = 2;
+for (uint32_t i = 0; i <= ADDRESS; i++)
+play_opinion(&play, i, STATE_OK, "fine");
+}
+
+static void controller_disagrees(void)
+{
+Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+controller_is_absent();
+presence.controller = play.controller = 3;
+presence.there = true;
+presence.run = 1;
+play_fact(&play, FACT_OF(PRESENCE, presence, &presence));
+report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
+}
+
+static void cluster_is_paused(void)
+{
+play_request(&play, EPHOR__VERB__PAUSE, "", "");
+}
+
+static void service_is_paused(void)
+{
+play_request(&play, EPHOR__VERB__PAUSE, "web", "");
+}
+
+static void fence_fails(void)
+{
+core_node(played_core(), 2)->fence = FENCE_FAILED;
+}
+
+static void log_is_full(void)
+{
+play_state(&play, false);
+}
+
+static void own_certificate_expires(void)
+{
+play_certificates(&play, DAY_S, 100 * DAY_S, "", "");
+play.feed.term = 1;
+}
+
+static void other_certificate_expires(void)
+{
+play_certificates(&play, 100 * DAY_S, DAY_S, "", "");
+play.feed.term = 1;
+}
+
+static void resolver_fails(void)
+{
+controller_is_absent();
+played_core()->controllers[0].resolver = STATE_CRITICAL;
+}
+
+static void moves_are_repeated(void)
+{
+struct service_more *more = core_change_service(played_core(), core_service(played_core(), 0));
+more->stretches = 2;
+budget_spend(&more->lapses, played_core()->at_ms);
+}
+
+static const struct {
+    enum finding_kind kind;
+    void (*provoke)(void);
+} cases[] = {
+    {FINDING_SERVICE, service_is_down},
+    {FINDING_SERVICE, service_warns},
+    {FINDING_SERVICE, service_warns_and_fails},
+    {FINDING_SERVICE, service_is_unknown},
+    {FINDING_SERVICE, service_flaps},
+    {FINDING_SERVICE, certificate_expires},
+    {FINDING_SERVICE, requests_fail_at_times},
+    {FINDING_SERVICE, changed_check_fails},
+    {FINDING_MEMBER, standby_is_down},
+    {FINDING_MEMBER, standby_warns},
+    {FINDING_UNREADY, standby_is_unready},
+    {FINDING_VIP, address_is_foreign},
+    {FINDING_CHECK, address_fails},
+    {FINDING_NODE, node_is_down},
+    {FINDING_NODE, disk_is_full},
+    {FINDING_NODE, node_loses_packets},
+    {FINDING_REACH, login_fails},
+    {FINDING_NOTE, controller_is_absent},
+    {FINDING_DISSENT, controller_disagrees},
+    {FINDING_NOTE, cluster_is_paused},
+    {FINDING_NOTE, service_is_paused},
+    {FINDING_NOTE, fence_fails},
+    {FINDING_NOTE, log_is_full},
+    {FINDING_NOTE, own_certificate_expires},
+    {FINDING_NOTE, other_certificate_expires},
+    {FINDING_NOTE, resolver_fails},
+    {FINDING_NOTE, moves_are_repeated},
+};
+
+static void provoke(int row)
+{
+    struct view view;
+    bool is_found = false;
+    cases[row].provoke();
+    pass_seconds(NOTIFIED_S);
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    for (uint32_t i = 0; i < view.problem_total; i++)
+        is_found |= view.findings[i].kind == cases[row].kind;
+    ck_assert_msg(is_found, "%s", view.headline);
+    view_close(&view);
+    ck_assert_uint_gt(pager.problems, 0);
+    ck_assert_uint_eq(boss.problems, 0);
+}
+
+/* A repair is never notified as a problem. */
+TEST(every_kind_has_a_case, .rows = FINDING_KINDS)
+{
+    bool has_case = _i == FINDING_REPAIRED;
+    for (int row = 0; row < COUNT_OF(cases); row++)
+        has_case |= (int)cases[row].kind == _i;
+    ck_assert(has_case);
+}
+
+TEST(a_problem_escalates, .rows = COUNT_OF(cases))
+{
+    provoke(_i);
+    pass_seconds(ESCALATION_S);
+    ck_assert_uint_gt(boss.problems, 0);
+}
+
+TEST(its_link_stops_the_escalation, .rows = COUNT_OF(cases))
+{
+    provoke(_i);
+    confirm_link(&pager);
+    pass_seconds(ESCALATION_S);
+    ck_assert_msg(boss.problems == 0, "%s", boss.title);
+}
+
+TEST(a_downtime_of_its_key_stops_the_escalation, .rows = COUNT_OF(cases))
+{
+    provoke(_i);
+    const struct notified_receiver *known = notifications_receiver(&play.feed.machine.notifications, "pager");
+    for (uint32_t i = 0; i < known->count; i++)
+        ck_assert(ask_silence(EPHOR__SILENCE_KIND__DOWNTIME, known->problems[i].object, 3600000));
+    pass_seconds(ESCALATION_S);
+    ck_assert_msg(boss.problems == 0, "%s", boss.title);
+}
+
+/* A receiver that cannot be notified of the end must not keep the acknowledgement alive. */
+TEST(an_acknowledgement_without_an_object_ends_with_its_problem, .rows = 2)
+{
+    ck_assert(!ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "ephor", 0));
+    cluster_is_paused();
+    pass_seconds(NOTIFIED_S);
+    confirm_link(&pager);
+    pager.is_broken = _i == 1;
+    play_request(&play, EPHOR__VERB__RESUME, "", "");
+    pass_seconds(2);
+    ck_assert_uint_eq(play.feed.machine.notifications.silence_count, 0);
+}
+
+TEST(an_acknowledged_note_that_becomes_critical_is_news, .rows = 2)
+{
+    for (int days = 20; days > 0; days -= 19) {
+        play_certificates(&play, (_i == 0 ? days : 100) * DAY_S, (_i == 0 ? 100 : days) * DAY_S, "", "");
+        play.feed.term = 1;
+        pass_seconds(NOTIFIED_S);
+        confirm_link(&pager);
+    }
+    ck_assert_uint_eq(pager.problems, 2);
+}
+
+TEST(earlier_rules_acknowledge_only_objects)
+{
+    played_core()->rules = RULES_HEALTH - 1;
+    cluster_is_paused();
+    pass_seconds(NOTIFIED_S);
+    ck_assert_uint_eq(pager.problems, 1);
+    ck_assert_str_eq(pager.link, "");
+    ck_assert(!ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "ephor", 0));
+}
+
+static void setup(void)
+{
+    on_call_policy()->services[0]->flaps_max = FLAPS_MAX;
+    on_call_policy()->services[0]->flaps_window_ms = 3600000;
+    on_call_begin();
+}
+
+SUITE(.setup = setup, .teardown = on_call_end);

@@ -1,0 +1,170 @@
+/* What is news about a problem that receivers already know. */
+#include "orchestrator/checker/job.h"
+#include "tests/problems/on_call.h"
+
+enum { LINKS = PING_OF_N1 };
+
+static Ephor__Check links = EPHOR__CHECK__INIT;
+static struct job *job;
+static char added_name[OBSERVATION_ITEM_SIZE];
+
+/* Each character is a port that is down, except that a digit only warns. Returns whether the checker
+ * has reported the result. */
+static bool observe(const char *ports)
+{
+    struct observation o = {.state = EPHOR__STATE__STATE_CRITICAL};
+    Ephor__OpinionChange change = opinion_of(LINKS, STATE_CRITICAL, EPHOR__CAUSE__CAUSE_WRONG);
+    const char *added;
+    for (; *ports != '\0'; ports++)
+        observation_add_item(&o, (char[]){*ports, '\0'}, *ports <= '9' ? EPHOR__STATE__STATE_WARNING : o.state);
+    if (!job_follow_items(NULL, job, &o, &added))
+        return false;
+    text_copy(added_name, sizeof(added_name), added == NULL ? "" : added);
+    job_add_items(job, &change);
+    report_opinion(&change);
+    return true;
+}
+
+#define MANY "abcdefghijklmnopqrstuvwxyzABCDEFG"
+
+static const struct {
+    const char *known, *briefly, *lasting;
+    bool is_news;
+} changes[] = {
+    {"a", "a", "ab", true},   {"a", "a", "b", true},    {"a", "ab", "b", true},
+    {"ab", "a", "ab", true},  {"a", "abc", "ab", true}, {MANY, MANY, MANY "H", true},
+    {"a", "a", "a", false},   {"ab", "ba", "b", false}, {"a", "ab", "a", false},
+    {"a", "a", "a1", false},  {"a", "", "a", false},    {"H" MANY, MANY, "G", false},
+};
+
+TEST(a_further_item_is_news, .rows = 2 * COUNT_OF(changes))
+{
+    bool is_acknowledged = _i % 2 == 1, is_news = changes[_i / 2].is_news;
+    observe(changes[_i / 2].known);
+    pass_seconds(NOTIFIED_S);
+    if (is_acknowledged)
+        confirm_link(&pager);
+    pass_seconds(ESCALATION_S);
+    boss.problems = 0;
+    observe(changes[_i / 2].briefly);
+    pass_seconds(2);
+    observe(changes[_i / 2].lasting);
+    pass_seconds(NOTIFIED_S);
+    ck_assert_uint_eq(boss.problems, 0);
+    pass_seconds(ESCALATION_S);
+    ck_assert_uint_eq(pager.problems, 1 + is_news);
+    ck_assert_uint_eq(boss.problems, is_news);
+}
+
+TEST(items_follow_fall_and_rise)
+{
+    links.fall = 3;
+    links.rise = 2;
+    ck_assert(observe("a"));
+    ck_assert(!observe("ab") && job_doubts_items(job));
+    ck_assert(!observe("a") && !job_doubts_items(job));
+    ck_assert(!observe("ab") && !observe("ba") && observe("ab"));
+    ck_assert_str_eq(added_name, "b");
+    ck_assert(!observe("ba") && !job_doubts_items(job));
+    ck_assert(!observe("b"));
+    ck_assert(observe("b"));
+}
+
+static void restore_from_snapshot(void)
+{
+    size_t size;
+    struct errbuf e;
+    uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
+    ck_assert_int_eq(machine_restore(&play.feed.machine, play.index, 1, bytes, size, &e), ERR_OK);
+    free(bytes);
+}
+
+TEST(news_and_its_acknowledgement_survive_a_snapshot)
+{
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    for (int count = 1; count <= 3; count++) {
+        observe(&"abc"[3 - count]);
+        pass_seconds(NOTIFIED_S);
+        restore_from_snapshot();
+        pass_seconds(NOTIFIED_S);
+        confirm_link(&pager);
+        restore_from_snapshot();
+        pass_seconds(ESCALATION_S);
+        ck_assert_uint_eq(pager.problems, count);
+        ck_assert_msg(boss.problems == 0, "%s", boss.title);
+    }
+}
+
+TEST(a_switch_with_a_failed_port_ceases_to_answer)
+{
+    observe("a");
+    pass_seconds(NOTIFIED_S);
+    confirm_link(&pager);
+    report_failure(LINKS, EPHOR__CAUSE__CAUSE_SILENT);
+    pass_seconds(NOTIFIED_S);
+    ck_assert_uint_eq(pager.problems, 2);
+}
+
+/* The bits of the row choose an acknowledgement, the kind of failure, and `failover`. */
+TEST(an_outage_after_a_critical_finding_is_news, .rows = 8)
+{
+    bool decides = core_check(played_core(), WEB_ON_N1)->failover = (_i & 4) != 0;
+    report_expiry(WEB_ON_N1);
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http warns on n1: the certificate");
+    if ((_i & 1) != 0)
+        confirm_link(&pager);
+    report_failure(WEB_ON_N1, (_i & 2) != 0 ? EPHOR__CAUSE__CAUSE_REFUSED : EPHOR__CAUSE__CAUSE_WRONG);
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http fails on n1: it is broken");
+    report_expiry(WEB_ON_N1);
+    pass_seconds(ESCALATION_S);
+    ck_assert_uint_eq(pager.problems, 2);
+    ck_assert_uint_eq(pager.recoveries, decides);
+    ck_assert_uint_eq(boss.problems, (_i & 1) == 0);
+}
+
+/* Earlier rules took the expiring certificate for an outage. */
+TEST(the_upgrade_is_no_news, .rows = 2)
+{
+    played_core()->rules = RULES_HEALTH - 1;
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_CERTIFICATE);
+    if (_i == 1)
+        report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_CERTIFICATE);
+    report_failure(LINKS, EPHOR__CAUSE__CAUSE_WRONG);
+    pass_seconds(NOTIFIED_S);
+    if (_i == 1)
+        confirm_link(&pager);
+    restore_from_snapshot();
+    played_core()->rules = RULES_HEALTH;
+    report_expiry(WEB_ON_N1);
+    if (_i == 1)
+        report_expiry(WEB_ON_N2);
+    observe("ab");
+    pass_seconds(2 * ESCALATION_S);
+    ck_assert_msg(pager.attempts == 1, "%s", pager.title);
+    ck_assert_uint_eq(boss.problems, _i == 0);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
+    pass_seconds(NOTIFIED_S);
+    ck_assert_uint_eq(pager.problems, 2);
+}
+
+static void setup(void)
+{
+    on_call_policy()->checks[LINKS]->failover = false;
+    on_call_policy()->services[0]->observed = true;
+    on_call_begin();
+    job = calloc(1, sizeof(*job));
+    ck_assert_ptr_nonnull(job);
+    job->check = &links;
+    job->is_known = true;
+    job->state = job->opinion = job->report.state = STATE_CRITICAL;
+}
+
+static void teardown(void)
+{
+    job_free(job);
+    on_call_end();
+}
+
+SUITE(.setup = setup, .teardown = teardown);
