@@ -173,9 +173,20 @@ bool object_flaps(const struct core *core, const struct object *object)
            verdict_flaps(core, core_service(core, object->service), core->at_ms) > 0;
 }
 
+/* A silent node, and its members, may have no check of their own that says so. */
+static bool is_silently_down(const struct core *core, const struct object *object)
+{
+    if (object->check != NONE || object->vip != NONE || object->node == NONE)
+        return false;
+    struct health health = object->member != NONE ? health_of_member(core, object->member)
+                                                  : health_of_node(core, object->node);
+    return health.serving == SERVING_NO;
+}
+
 bool object_has_problem(const struct core *core, const struct object *object)
 {
     return object_state(core, object) != STATE_OK ||
+           (core->rules >= RULES_HEALTH && is_silently_down(core, object)) ||
            (core->rules >= RULES_BULK_SILENCES &&
             (object_flaps(core, object) || is_disputed(core, object)));
 }

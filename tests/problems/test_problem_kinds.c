@@ -278,6 +278,16 @@ TEST(an_acknowledged_note_that_becomes_critical_is_news, .rows = 2)
     ck_assert_uint_eq(pager.problems, 2);
 }
 
+TEST(an_acknowledged_pause_does_not_cover_a_later_failure)
+{
+    service_is_paused();
+    pass_seconds(NOTIFIED_S);
+    confirm_link(&pager);
+    standby_is_down();
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "web on n2");
+}
+
 TEST(earlier_rules_acknowledge_only_objects)
 {
     played_core()->rules = RULES_HEALTH - 1;

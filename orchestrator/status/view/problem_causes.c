@@ -264,13 +264,14 @@ static void link_to_service(const struct links *l, int32_t i)
 {
     const struct finding *f = links_at(l, i);
     const struct service *s = core_service(l->core, f->about.service);
-    bool is_down = view_service_fails(l->core, f->about.service);
+    int32_t service = l->service[f->about.service];
+    bool is_down = service != NONE && finding_is_service_outage(links_at(l, service));
     bool is_taken = f->check != NONE && core_check(l->core, f->check)->asks_holder &&
                     !view_has_no_answer(l->view, f->check);
     if (f->about.vip != NONE
             ? (is_down || s->phase != PHASE_STEADY) && !is_taken
             : is_down && is_failing(l->core, f->about.member))
-        links_add(l, i, l->service[f->about.service], LINK_RESULT);
+        links_add(l, i, service, LINK_RESULT);
 }
 
 /* ---------------------------------------------------------------- the rest */

@@ -69,7 +69,7 @@ static bool is_new_since(const struct view *view, const struct finding *f,
         return known_at(view, key, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
     bool is_other = ack->about.check == NONE ? f->kind == FINDING_CHECK
                                              : f->kind != FINDING_CHECK && !f->is_of_check;
-    return is_other && f->cause == NONE && known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
+    return (is_other || ack->is_view_only) && f->cause == NONE && known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
 }
 
 /* The silence of a check covers the problem that names it, whichever row shows that. */
