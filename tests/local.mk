@@ -44,7 +44,7 @@ made_up_series_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)
 made_up_series_LDADD = $(STATUS_LIBS) -lm
 
 clean-local:
-	rm -rf npm-modules pycache screenshots test-logs
+	rm -rf npm-modules pycache screenshots situations test-logs
 
 # Pictures of all pages in screenshots/, with a past that is made up.
 .PHONY: pictures

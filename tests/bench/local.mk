@@ -43,6 +43,14 @@ bench-failsafe: all
 	python3 $(srcdir)/tests/bench/failsafe.py --build $(builddir) --runs $${RUNS:-10} --off $${OFF:-600} \
 	  $${BENCH_BRIEF:+--brief} $${PARTS:-}
 
+# What clients and receivers notice in the situations of tests/situations/table.py, compared with Keepalived and with
+# a fixed address; needs root and an idle machine; 10 minutes. Only some: ROWS="weather duplicate-vip" TOOLS=ephor.
+FAST_TESTS += tests/situations/test_scores.py
+.PHONY: bench-situations
+bench-situations: all
+	set -f; python3 $(srcdir)/tests/situations --build $(builddir) $${JOBS:+--jobs $$JOBS} \
+	  $${BENCH_BRIEF:+stall-1s} $${ROWS:-} --tools $${TOOLS:-}
+
 # Failovers of up to 1,000 addresses and their cost at rest, compared with Keepalived; needs root; 40 minutes.
 .PHONY: bench-addresses
 bench-addresses: all

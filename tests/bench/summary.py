@@ -150,6 +150,10 @@ MEASURES = (
     Measure("bench-discovery", "discovery: checks over 100 ms late", "", "Ephor late", "Ephor, a tenth",
             "Ephor, a tenth late", 0),
     *compare_failsafe(),
+    *(Measure("bench-situations", f"time lost in situations: {group}, {ours}", "s", f"{group}, {ours}", competitor,
+              f"{group}, {theirs}")
+      for group, ours in (("faults", "ephor"), ("weather", "ephor"), ("weather", "pair"))
+      for competitor, theirs in (("Keepalived, 1 s", "keepalived"), ("fixed address", "fixed"))),
     *compare_addresses(4),
     *compare_addresses(6),
 )

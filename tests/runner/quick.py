@@ -9,6 +9,7 @@ import sys
 from runner.jobs import PROCESSORS, TESTS, TOP, Job, as_owner
 
 Parts = dict[str, list[Job]]
+SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many seconds, so it belongs to the rest.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
 SIMULATORS = ("sim", "whole")  # Scripts among the virtual tests start them.
@@ -68,7 +69,7 @@ def list_benchmarks(build: str) -> list[Job]:
     with open(os.path.join(TESTS, "bench", "local.mk"), encoding="utf-8") as file:
         names = re.findall(r"^(bench-[\w-]+):", file.read(), re.M)
     summary = [sys.executable, os.path.join(TESTS, "bench", "summary.py"), "--build", build, "--check"]
-    return [Job(name, as_owner(build, "BENCH_BRIEF=yes", *summary, name),
+    return [Job(name, as_owner(build, "BENCH_BRIEF=yes", *summary, name), SLOW_BENCHMARKS.get(name, Job.seconds),
                 prepare=make(build, "programs", "WANTED=$(BENCHES) stage made_up_series")) for name in names]
 
 
@@ -94,4 +95,4 @@ def list_stages(build: str) -> list[Parts]:
              "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
                                                       for job in list_scenarios(sanitized.build, "sanitized")],
              "world": [Job("world", [*world, "--tier", "quick"], 30)],
-             "bench": list_benchmarks(build)}]
+             "bench": [job for job in list_benchmarks(build) if job.name not in SLOW_BENCHMARKS]}]

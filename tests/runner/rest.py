@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterable
 
 from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
-from runner.quick import COMPUTING_LIMIT_S, Makefile, Parts, list_scenarios, make
+from runner.quick import COMPUTING_LIMIT_S, SLOW_BENCHMARKS, Makefile, Parts, list_benchmarks, list_scenarios, make
 from runner.subjects import SUBJECTS
 
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
@@ -73,6 +73,7 @@ def list_parts(build: str) -> Parts:
                          limit=1800, prepare=make(build, "test_partial_failures"), prepare_seconds=10,
                          source="health/test_random_errors.c")],
             "clients": list_clients(build),
+            "benchmarks": [job for job in list_benchmarks(build) if job.name in SLOW_BENCHMARKS],
             "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}
 

@@ -1,0 +1,1 @@
+"""make bench-situations: what clients and receivers notice in the situations of table.py."""

@@ -1,0 +1,84 @@
+"""From what the client and the receivers have recorded to figures, and Ephor's goals. Times are seconds since the
+beginning of the fault."""
+import itertools
+import math
+import re
+from typing import NamedTuple
+
+from situations.situation import Situation
+
+PERIOD_S = 0.1  # The client begins one request in each period.
+COSTLY_SHARE = 0.1
+
+
+class Request(NamedTuple):
+    began: float
+    is_served: bool
+    node: str = ""  # The node that answered, also with an error.
+    connected: float = 0
+
+
+class Message(NamedTuple):
+    at: float
+    receiver: str  # "mail" or "pager"
+    subject: str
+    body: str = ""
+
+
+class Score(NamedTuple):
+    lost_s: float
+    longest_s: float
+    outages: int  # Series of failed requests.
+    failed_share: float  # Of the requests before the repair.
+    stays_down: bool
+    restarts: int
+    moves: int
+    messages: list[Message]  # Without recoveries.
+
+    def sent_to(self, receiver: str) -> list[Message]:
+        return [message for message in self.messages if message.receiver == receiver]
+
+
+def count_moves(requests: list[Request]) -> int:
+    """A request that waits for a retransmission reaches its node after later ones, so the connections give the order."""
+    answered = sorted((request for request in requests if request.node), key=lambda request: request.connected)
+    return sum(a.node != b.node and b.connected >= 0 for a, b in itertools.pairwise(answered))
+
+
+def compute_score(row: Situation, requests: list[Request], restarts: int, messages: list[Message]) -> Score:
+    counted = sorted(request for request in requests if request.began >= 0)
+    outages = [len(list(series)) for is_served, series in itertools.groupby(r.is_served for r in counted)
+               if not is_served]
+    failed = [not request.is_served for request in counted if request.began < row.seconds]
+    return Score(lost_s=sum(outages) * PERIOD_S, longest_s=max(outages, default=0) * PERIOD_S, outages=len(outages),
+                 failed_share=sum(failed) / len(failed), stays_down=not counted[-1].is_served, restarts=restarts,
+                 moves=count_moves(requests), messages=[message for message in messages if message.at >= 0])
+
+
+def loses_more(ours: Score, theirs: Score) -> bool:
+    """Each outage is uncertain by about one request: a long one by sampling, and a single random failure by chance.
+    A difference counts from three standard deviations."""
+    return ours.lost_s - theirs.lost_s > 3 * PERIOD_S * math.sqrt(ours.outages + theirs.outages)
+
+
+def judge_messages(row: Situation, score: Score) -> list[str]:
+    """A fault that Ephor has worked around may be a warning, so the pager need not receive it."""
+    culprit = re.compile(rf"\b{re.escape(row.culprit)}\b")
+    misses = []
+    if not any(culprit.search(f"{mail.subject} {mail.body}") for mail in score.sent_to("mail")):
+        misses.append(f"no mail names {row.culprit}")
+    for receiver in ("mail", "pager"):
+        subjects = [message.subject for message in score.sent_to(receiver)]
+        if len(subjects) > row.faults or len(list(filter(culprit.search, subjects))) > 1:
+            misses.append(f"notified more than once by {receiver}")
+    return misses
+
+
+def judge(row: Situation, ephor: Score, fixed: Score) -> list[str]:
+    """Returns the goals that Ephor has missed. A fault is also costly if only Ephor has kept it from the clients."""
+    misses = ["loses more than the fixed address"] if loses_more(ephor, fixed) else []
+    if ephor.stays_down:
+        misses.append("does not serve after the repair")
+    if max(ephor.failed_share, fixed.failed_share) > COSTLY_SHARE:
+        misses += judge_messages(row, ephor)
+    return misses
