@@ -317,7 +317,8 @@ static void diagnose_partial(const struct core *core, struct concern *concern,
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         unsigned percent = core_opinion(core, check, seat)->failing_percent;
         if (percent > 0)
-            diagnose_add_clause(diagnosis->evidence, "%u %% fail from %s", percent, controllers_name(core, seat, name));
+            diagnose_add_clause(diagnosis->evidence, "%u %% fail from %s", percent,
+                                controllers_name(core, seat, name));
     }
     diagnose_write_next(core, diagnosis->kind, concern, diagnosis->next);
 }

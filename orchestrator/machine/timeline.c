@@ -121,7 +121,8 @@ static struct service_status status_of(const struct machine *machine, int32_t se
     const struct core *core = machine->core;
     const struct service *s = core_service(core, service);
     struct health health = health_of_service(core, service);
-    bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY || timeline_lease_ms(core, service) > 0;
+    bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY ||
+                   timeline_lease_ms(core, service) > 0;
     return (struct service_status){
         .node = s->active == NONE ? NONE : core_member(core, s->active)->node,
         .state = (uint8_t)health_state(health, (enum state)s->verdict),
@@ -130,15 +131,18 @@ static struct service_status status_of(const struct machine *machine, int32_t se
 }
 
 /* effects is NULL between entries, when only downtimes change. */
-static void note_service(struct machine *machine, uint64_t index, int32_t service, int64_t wall_ms, struct effects *effects)
+static void note_service(struct machine *machine, uint64_t index, int32_t service, int64_t wall_ms,
+                         struct effects *effects)
 {
     struct service_status *last = &machine->timeline.statuses[service];
     struct service_status now = status_of(machine, service, wall_ms);
     bool was_active = last->node != NONE || last->state <= STATE_WARNING;
     if (effects != NULL && machine->core->rules >= RULES_HEALTH)
-        last->has_incident = incident_lines_note(machine->core, service, last->has_incident, was_active, effects);
+        last->has_incident =
+            incident_lines_note(machine->core, service, last->has_incident, was_active, effects);
     now.has_incident = last->has_incident;
-    if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned && now.failing_percent == last->failing_percent)
+    if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned &&
+        now.failing_percent == last->failing_percent)
         return;
     *last = now;
     struct timeline_event *event = append(&machine->timeline);
@@ -152,7 +156,8 @@ static void note_service(struct machine *machine, uint64_t index, int32_t servic
         text_copy(event->node, NAME_SIZE, core_node(machine->core, now.node)->name);
 }
 
-static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms, struct effects *effects)
+static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms,
+                          struct effects *effects)
 {
     for (int32_t i = 0; i < core_service_count(machine->core); i++)
         note_service(machine, index, i, wall_ms, effects);
@@ -285,8 +290,7 @@ void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term
     machine->timeline.wall_ms = fact->wall_ms;
 }
 
-void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
-                        struct effects *effects)
+void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)
 {
     Ephor__Fact__BodyCase body = fact->body_case;
     int64_t wall_ms = machine->timeline.wall_ms;
@@ -313,7 +317,8 @@ Ephor__Timeline *timeline_to_message(const struct machine *machine)
     const struct timeline *t = &machine->timeline;
     uint32_t services = machine->core->shape.services;
     Ephor__Timeline *message =
-        malloc(sizeof(*message) + t->count * (sizeof(Ephor__TimelineEvent) + sizeof(void *)) + services * sizeof(uint32_t));
+        malloc(sizeof(*message) + t->count * (sizeof(Ephor__TimelineEvent) + sizeof(void *)) +
+               services * sizeof(uint32_t));
     if (message == NULL)
         return NULL;
     Ephor__TimelineEvent *events = (void *)(message + 1);

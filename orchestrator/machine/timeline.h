@@ -46,7 +46,7 @@ struct timeline {                  /* all zero: there is no policy yet */
     int64_t complete_from_wall_ms;   /* no later event is missing */
     int64_t wall_ms;                 /* of the last entry */
     struct service_status *statuses; /* of each service; snapshots have only has_incident */
-    int64_t incidents_from_wall_ms; /* The journal records incidents since then; 0: not yet. */
+    int64_t incidents_from_wall_ms;  /* The journal records incidents since then; 0: not yet. */
 };
 
 void timeline_close(struct timeline *timeline);
@@ -55,8 +55,7 @@ void timeline_close(struct timeline *timeline);
  * previous term. */
 void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term,
                           const Ephor__Fact *fact);
-void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact,
-                        struct effects *effects);
+void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact, struct effects *effects);
 
 /* Carries the statuses over to the core that is about to replace the machine's. */
 void timeline_adopt(struct machine *machine, const struct core *fresh);

@@ -8,13 +8,13 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/dependencies.h"
 
 #include <string.h>
 

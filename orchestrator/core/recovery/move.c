@@ -19,12 +19,12 @@
 #include "orchestrator/core/recovery/move_state.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -202,7 +202,8 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
     s->order = core->index;
     core->moves += s->from != NONE && target != NONE;
     if (s->from != NONE && target != NONE &&
-        (core->rules < RULES_SAFE || cause == RULE_MOVE || move_limits_is_trial(cause) || cause == RULE_DENIED))
+        (core->rules < RULES_SAFE || cause == RULE_MOVE || move_limits_is_trial(cause) ||
+         cause == RULE_DENIED))
         move_date(core, s);
     move_limits_spend(core, service);
     look_around(core, target);

@@ -17,17 +17,17 @@
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/rules/shared_cause.h"
-#include "orchestrator/core/rules/lapses.h"
-#include "orchestrator/core/rules/address_check.h"
 
 #include <string.h>
 
@@ -80,8 +80,9 @@ static int64_t watch_better(struct core *core, int32_t service)
     struct service *s = core_service(core, service);
     uint8_t site = service_settings(s)->site_moves_max == 0 ? site_of_service(core, s) : NO_SITE;
     int32_t best = s->active == NONE ? NONE : fit_best_near(core, service, s->active, site);
-    if (best != NONE && (!fit_is_ready(core, best) || better_member_penalty(core, best) > 0 || core_member(core, best)->priority <=
-                                                          core_member(core, s->active)->priority))
+    if (best != NONE &&
+        (!fit_is_ready(core, best) || better_member_penalty(core, best) > 0 ||
+         core_member(core, best)->priority <= core_member(core, s->active)->priority))
         best = NONE;
     if (best != core_service_more(core, s)->better) {
         core_change_service(core, s)->better = best;

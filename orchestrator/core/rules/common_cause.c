@@ -3,7 +3,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 
-enum { DEPTH_MAX = 16 }; /* of parents of parents: no network is that deep */
+enum { DEPTH_MAX = 16 };       /* of parents of parents: no network is that deep */
 enum { RECONNECT_MS = 15000 }; /* An actor has tried to log in again by then. */
 
 /* ---------------------------------------------------------------- rule 31 */

@@ -16,7 +16,8 @@ void common_cause_note_return(struct core *core, int32_t node);
 bool common_cause_is_hidden(const struct core *core, int32_t node);
 
 /* A node that is out of reach: when it will be known at the latest whether it is hidden, for its
- * parents may have failed with it and were not judged yet, or have only just returned. 0: nothing speaks for that. */
+ * parents may have failed with it and were not judged yet, or have only just returned. 0: nothing
+ * speaks for that. */
 int64_t common_cause_known_ms(const struct core *core, int32_t node);
 
 /* Whose failure it is that this node fails: its own, or that of a parent behind which it is hidden.

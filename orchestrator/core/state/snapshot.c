@@ -194,7 +194,8 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     }
     bool has_more = more.unconfirmed_stop_ms != 0 || more.restarts.count > 0 || more.order != 0 ||
                     more.tries > 0 || more.falls.count > 0 || more.avoid_until_ms != 0 ||
-                    more.unready[0] != '\0' || more.failed_stops > 0 || more.left_until_ms != 0 || more.left_doublings > 0;
+                    more.unready[0] != '\0' || more.failed_stops > 0 || more.left_until_ms != 0 ||
+                    more.left_doublings > 0;
     if (v->mode == VISIT_READ && has_more)
         *core_change_member(core, m) = more;
 }
@@ -318,7 +319,8 @@ static void visit_check(struct visit *v, struct core *core, struct check *check)
         visit_u8(v, &more.failing_percent, 101);
         visit_partial(v, &more.partial);
     }
-    bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0 || has_partial(&more.partial);
+    bool has_more = more.census.watchers > 0 || more.text[0] != '\0' || more.failing_percent > 0 ||
+                    has_partial(&more.partial);
     if (v->mode == VISIT_READ && has_more)
         *core_change_check(core, check) = more;
     if (v->version >= VERSION_HEALTH)

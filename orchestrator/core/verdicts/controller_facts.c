@@ -5,10 +5,10 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 

@@ -148,7 +148,8 @@ struct health health_of_member(const struct core *core, int32_t member)
 int32_t health_find_failed_vip_check(const struct core *core, const struct vip *vip)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next)
-        if (check_vote(core_check(core, i)) == STATE_CRITICAL && measures_serving(core, core_check(core, i)))
+        if (check_vote(core_check(core, i)) == STATE_CRITICAL &&
+            measures_serving(core, core_check(core, i)))
             return i;
     return NONE;
 }

@@ -37,7 +37,8 @@ int32_t health_find_failed_vip_check(const struct core *core, const struct vip *
 
 /* A node is silent if no controller can log in, and one of its own checks or all checks on it get
  * no answer. Checks without `failover` count, too, so silence alone must not start an action.
- * verdict.c stores the result of health_judge_silence, and everything else asks health_is_silent. */
+ * verdict.c stores the result of health_judge_silence, and everything else asks health_is_silent.
+ */
 bool health_is_silent(const struct core *core, int32_t node);
 bool health_judge_silence(const struct core *core, int32_t node);
 

@@ -11,16 +11,16 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
-#include "orchestrator/core/verdicts/probation.h"
-#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -566,7 +566,8 @@ bool core_is_doubted(const struct core *core, int32_t check)
         return true;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, c, seat);
-        if (o->is_known && o->attempts > 0 && o->suspect != partial_plain_vote(core, c) && core_sees(core, seat))
+        if (o->is_known && o->attempts > 0 && o->suspect != partial_plain_vote(core, c) &&
+            core_sees(core, seat))
             return true;
     }
     return false;

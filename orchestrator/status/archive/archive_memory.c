@@ -1,9 +1,9 @@
 /* The past of each object in memory, and how a change is added to it. */
-#include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/status/archive/archive.h"
 
@@ -116,14 +116,15 @@ static struct change look_at(struct archive *archive, const struct machine *mach
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {
         /* The share of a node includes its outages, which are already counted. */
-        c.state = change_of(health_of_node(core, i), core_node(core, object.node = i)->verdict).state;
+        c.state =
+            change_of(health_of_node(core, i), core_node(core, object.node = i)->verdict).state;
     } else if (kind == ARCHIVE_CHECK) {
         c.state = core_check(core, object.check = i)->verdict;
     } else {
         c = change_of(health_of_member(core, i), core_member(core, object.member = i)->verdict);
     }
-    c.is_planned =
-        (c.state == STATE_CRITICAL || c.failing_percent > 0) && timeline_is_planned(machine, object, archive->wall_ms);
+    c.is_planned = (c.state == STATE_CRITICAL || c.failing_percent > 0) &&
+                   timeline_is_planned(machine, object, archive->wall_ms);
     return c;
 }
 

@@ -6,7 +6,8 @@ void save_change(struct archive *archive, uint64_t object, const struct change *
     struct batch_change saved = {.object = object,
                                  .wall_ms = change->wall_ms,
                                  .state = change->state,
-                                 .is_planned = change->is_planned, .failing_percent = change->failing_percent};
+                                 .is_planned = change->is_planned,
+                                 .failing_percent = change->failing_percent};
     if (change->holder > 0 && change->holder <= archive->holders.count)
         saved.holder = archive->holders.list[change->holder - 1];
     buf_append(&archive->batch->changes, &saved, sizeof(saved));

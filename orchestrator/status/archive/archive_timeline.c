@@ -66,8 +66,9 @@ static void copy_change(const struct copy *c, const struct timeline_event *event
     struct change newest,
         change = {.wall_ms = sooner(later(event->wall_ms, c->floor_ms), archive->wall_ms),
                   .state = event->state,
-                  .is_planned = event->is_planned && (event->state == STATE_CRITICAL || event->failing_percent > 0),
-.failing_percent = event->failing_percent,
+                  .is_planned = event->is_planned &&
+                                (event->state == STATE_CRITICAL || event->failing_percent > 0),
+                  .failing_percent = event->failing_percent,
                   .holder = event->node[0] == '\0' ? 0 : archive_holder(archive, event->node)};
     if (c->is_planned != NULL)
         c->is_planned[service] = event->is_planned;

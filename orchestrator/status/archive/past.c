@@ -113,18 +113,18 @@ static uint64_t pack(const struct change *c)
     bool is_partly = c->state == STATE_WARNING && c->failing_percent > 0;
     uint64_t state = is_partly ? PARTLY : c->state;
     if (is_partly)
-        holder = (uint32_t)c->failing_percent * PARTLY_HOLDERS + (holder < PARTLY_HOLDERS ? holder : 0);
+        holder =
+            (uint32_t)c->failing_percent * PARTLY_HOLDERS + (holder < PARTLY_HOLDERS ? holder : 0);
     return (uint64_t)c->wall_ms << (HOLDER_BITS + 1 + STATE_BITS) |
-           (state + 1) << (HOLDER_BITS + 1) | (uint64_t)c->is_planned << HOLDER_BITS |
-           holder;
+           (state + 1) << (HOLDER_BITS + 1) | (uint64_t)c->is_planned << HOLDER_BITS | holder;
 }
 
 static struct change unpack(uint64_t packed)
 {
     struct change c = {.wall_ms = (int64_t)(packed >> (HOLDER_BITS + 1 + STATE_BITS)),
-                           .state = (uint8_t)((packed >> (HOLDER_BITS + 1) & STATE_MASK) - 1),
-                           .is_planned = (packed >> HOLDER_BITS & 1) != 0,
-                           .holder = packed & HOLDER_MAX};
+                       .state = (uint8_t)((packed >> (HOLDER_BITS + 1) & STATE_MASK) - 1),
+                       .is_planned = (packed >> HOLDER_BITS & 1) != 0,
+                       .holder = packed & HOLDER_MAX};
     if (c.state == PARTLY) {
         c.state = STATE_WARNING;
         c.failing_percent = (uint8_t)(c.holder / PARTLY_HOLDERS);
@@ -178,7 +178,8 @@ static void add_seconds(uint16_t *seconds, int64_t ms)
     *seconds = (uint16_t)(*seconds + (ms + 500) / 1000);
 }
 
-static void add_to_piece(struct earlier *earlier, int64_t piece, const struct change *change, int64_t lasted_ms)
+static void add_to_piece(struct earlier *earlier, int64_t piece, const struct change *change,
+                         int64_t lasted_ms)
 {
     size_t i = (size_t)(piece % PIECES);
     struct shares s = {0};

@@ -16,9 +16,9 @@ enum {
 
 struct change {
     int64_t wall_ms;
-    uint8_t state;   /* enum state or PAST_GONE */
-    bool is_planned; /* down, in maintenance or in a downtime */
-    uint32_t holder; /* a number that the caller has given a node; 0: none */
+    uint8_t state;           /* enum state or PAST_GONE */
+    bool is_planned;         /* down, in maintenance or in a downtime */
+    uint32_t holder;         /* a number that the caller has given a node; 0: none */
     uint8_t failing_percent; /* of a WARNING: So much of its time counts as CRITICAL. */
 };
 

@@ -77,7 +77,8 @@ enum state discovered_excuse_service(const struct view *view, int32_t service, e
     uint32_t going = 0, fresh = 0, unwell = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        if (health_of_member(core, i).serving == SERVING_NO && discovered_listing(view, m->node) == LISTING_GOING)
+        if (health_of_member(core, i).serving == SERVING_NO &&
+            discovered_listing(view, m->node) == LISTING_GOING)
             going++;
         else if (m->verdict == STATE_UNKNOWN && !m->is_known &&
                  core_node(core, m->node)->is_discovered)

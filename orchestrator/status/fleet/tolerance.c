@@ -25,8 +25,8 @@ static bool is_spare(const struct pools *pools, const struct member *m)
 static bool tolerates_member(const struct pools *pools, int32_t member)
 {
     const struct member *m = core_member(pools->view->core, member);
-    return is_spare(pools, m) &&
-           (!health_serves(health_of_member(pools->view->core, member)) || view_is_down(pools->view->core, m->node));
+    return is_spare(pools, m) && (!health_serves(health_of_member(pools->view->core, member)) ||
+                                  view_is_down(pools->view->core, m->node));
 }
 
 static bool tolerates_node(const struct pools *pools, int32_t node)

@@ -17,7 +17,9 @@ void metric_ephor_node_state(struct page *page)
 {
     for (int32_t i = 0; i < core_node_count(page->view->core); i++) {
         const struct node *node = core_node(page->view->core, i);
-        metrics_states(page, "node", node->name, health_state(health_of_node(page->view->core, i), (enum state)node->verdict));
+        metrics_states(
+            page, "node", node->name,
+            health_state(health_of_node(page->view->core, i), (enum state)node->verdict));
     }
 }
 
@@ -101,7 +103,9 @@ void metric_ephor_service_failing_ratio(struct page *page)
     for (int32_t i = 0; i < core_service_count(core) && !page->view->loss.is_lost; i++) {
         struct health health = health_of_service(core, i);
         if (health.serving == SERVING_PARTLY)
-            metrics_sample_double(page, &(struct labels){{"service"}, {service_name(core_service(core, i))}}, health.failing_percent / 100.0);
+            metrics_sample_double(
+                page, &(struct labels){{"service"}, {service_name(core_service(core, i))}},
+                health.failing_percent / 100.0);
     }
 }
 
@@ -111,7 +115,8 @@ void metric_ephor_service_healthy_members(struct page *page)
         const struct service *s = core_service(page->view->core, i);
         uint64_t healthy = 0;
         for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
-            healthy += core_member(page->view->core, m)->verdict == STATE_OK && health_serves(health_of_member(page->view->core, m));
+            healthy += core_member(page->view->core, m)->verdict == STATE_OK &&
+                       health_serves(health_of_member(page->view->core, m));
         metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}}, healthy);
     }
 }

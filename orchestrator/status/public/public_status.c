@@ -66,7 +66,9 @@ static enum public_state measure(const struct feed *feed, const char *name)
     if (service == NONE || loss.is_lost || !feed->is_linked || feed->trouble[0] != '\0')
         return PUBLIC_UNKNOWN;
     static const enum public_state states[] = {[SERVING_YES] = PUBLIC_OPERATIONAL,
-        [SERVING_PARTLY] = PUBLIC_DISRUPTED, [SERVING_UNMEASURED] = PUBLIC_UNKNOWN, [SERVING_NO] = PUBLIC_OUTAGE};
+                                               [SERVING_PARTLY] = PUBLIC_DISRUPTED,
+                                               [SERVING_UNMEASURED] = PUBLIC_UNKNOWN,
+                                               [SERVING_NO] = PUBLIC_OUTAGE};
     return states[health_of_service(feed->machine.core, service).serving];
 }
 

@@ -9,12 +9,12 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/view/problem_partial.h"
-#include "orchestrator/core/rules/lapses.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -42,7 +42,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
     if (kind != FINDING_NOTE && kind != FINDING_REPAIRED && about.vip == NONE &&
         discovered_listing(view, about.node) == LISTING_GOING)
         return NONE;
-    if (named != NULL && (!check_has_power(named) || named->is_urgent) && state_is_worse((enum state)named->verdict, state))
+    if (named != NULL && (!check_has_power(named) || named->is_urgent) &&
+        state_is_worse((enum state)named->verdict, state))
         state = (enum state)named->verdict; /* the core caps it at warning */
     bool is_down = kind == FINDING_SERVICE && view_service_fails(view->core, about.service);
     list[view->problem_total] = (struct finding){
@@ -52,7 +53,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
         .check = check,
         .note = NONE,
         .down_ms = is_down ? core_service(view->core, about.service)->state_since_ms : NEVER_MS,
-        .is_of_check = named != NULL && (!check_has_power(named) || !view_cannot_connect(view, check)),
+        .is_of_check =
+            named != NULL && (!check_has_power(named) || !view_cannot_connect(view, check)),
         .cause = NONE};
     return (int32_t)view->problem_total++;
 }
@@ -105,8 +107,8 @@ const char *finding_name(const struct view *view, const struct finding *f, char 
     return name;
 }
 
-/* A problem keeps the key under which it was notified. Earlier versions used the name of the row for
- * a critical finding, and the first ones, which recorded no beginning, for every problem. */
+/* A problem keeps the key under which it was notified. Earlier versions used the name of the row
+ * for a critical finding, and the first ones, which recorded no beginning, for every problem. */
 static bool has_key_of_check(const struct view *view, int32_t i, const char *row)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
@@ -199,7 +201,8 @@ static int32_t find_failing_check(const struct core *core, int32_t member)
 {
     int32_t check = view_main_check(core, core_member(core, member)->checks);
     const struct check *found = check == NONE ? NULL : core_check(core, check);
-    return found != NULL && check_has_power(found) && !view_check_serves(core, check) ? check : NONE;
+    return found != NULL && check_has_power(found) && !view_check_serves(core, check) ? check
+                                                                                      : NONE;
 }
 
 /* What flaps is critical also while it is up, or it would be a new problem each time. */
@@ -236,7 +239,8 @@ static void find_lapses(struct view *view)
         struct diagnosis *d = view_add_note(view, STATE_WARNING, service_name(s), "%s", text);
         d->kind = DIAGNOSIS_NETWORK;
         text_copy(d->next, sizeof(d->next),
-                  _("look for packet loss or overload; with ephor-node, nodes keep their addresses without SSH"));
+                  _("look for packet loss or overload; with ephor-node, nodes keep their addresses "
+                    "without SSH"));
     }
 }
 
@@ -350,7 +354,8 @@ static void find_nodes(struct view *view)
             add_of_target(view, FINDING_NODE, STATE_CRITICAL, about,
                           health_find_lost_check(core, i));
         else if (lossy != NONE) /* A node that flaps has one problem, whether it is up or down. */
-            add_of_target(view, FINDING_NODE, (enum state)core_check(core, lossy)->verdict, about, lossy);
+            add_of_target(view, FINDING_NODE, (enum state)core_check(core, lossy)->verdict, about,
+                          lossy);
         else if (node->verdict != STATE_OK && !awaits_first_result(core, node))
             findings_add(view, FINDING_NODE, (enum state)node->verdict, about,
                          view_main_check(core, node->checks));
@@ -395,8 +400,7 @@ static bool has_dissent(const struct view *view, int32_t i)
     const struct check *check = core_check(core, i);
     struct diagnosis d;
     if (!survey_has_bad_opinion(core, i) || awaits_other_controllers(view, check) ||
-        (check->scope == SCOPE_MEMBER &&
-         view_member_fails(core, check->target)))
+        (check->scope == SCOPE_MEMBER && view_member_fails(core, check->target)))
         return false;
     diagnose_check(core, i, &d);
     if (d.kind == DIAGNOSIS_NONE || d.kind == DIAGNOSIS_CUT_OFF || d.kind == DIAGNOSIS_ILL)

@@ -47,8 +47,8 @@ bool incidents_has(const struct view *view, const struct incident *incident,
 
 bool incidents_need(const struct line_wish *wish, const struct line *line)
 {
-    static const enum event events[] = {EVENT_MEMBER, EVENT_DECISION, EVENT_OUTCOME, EVENT_SERVICE,
-                                        EVENT_VIP, EVENT_INCIDENT};
+    static const enum event events[] = {EVENT_MEMBER,  EVENT_DECISION, EVENT_OUTCOME,
+                                        EVENT_SERVICE, EVENT_VIP,      EVENT_INCIDENT};
     (void)wish;
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
         if (is_of(line, events[i]))
@@ -206,11 +206,13 @@ static void date_back(struct incidents *all, const struct core *core,
                       const struct timeline_event *election)
 {
     for (struct incident *i = all->list; i < all->list + all->count; i++) {
-        if (i->number < election->index || i->seen_wall_ms < election->led_until_wall_ms || i->seen_wall_ms > election->wall_ms + SOON_MS)
+        if (i->number < election->index || i->seen_wall_ms < election->led_until_wall_ms ||
+            i->seen_wall_ms > election->wall_ms + SOON_MS)
             continue;
         bool is_first = true;
         for (const struct incident *other = all->list; other < i; other++)
-            is_first &= other->service != i->service || other->over_wall_ms <= election->led_until_wall_ms;
+            is_first &=
+                other->service != i->service || other->over_wall_ms <= election->led_until_wall_ms;
         int64_t lease_ms = timeline_lease_ms(core, i->service);
         int64_t lost_ms = election->led_until_wall_ms +
                           (lease_ms > election->stop_lease_ms ? lease_ms : election->stop_lease_ms);
@@ -246,13 +248,15 @@ static void read_inferred(struct incidents *all, const struct core *core, int32_
     bool is_good = line->severity == SEVERITY_INFO;
     if (is_of(line, EVENT_VIP) && is_good && (s->is_spread || !is_member(last->object))) {
         /* An address is granted and then held, so the last of these lines is the end. */
-        if ((!is_decided || s->is_spread) && (is_open(last) || line->wall_ms < last->over_wall_ms + SOON_MS))
+        if ((!is_decided || s->is_spread) &&
+            (is_open(last) || line->wall_ms < last->over_wall_ms + SOON_MS))
             finish(last, line->wall_ms, line->text);
     } else if (is_open(last) && ends_move(line)) {
         finish(last, line->wall_ms, line->text);
     } else if (is_open(last) && is_of(line, EVENT_MEMBER) && !is_cause(line) &&
                (!is_decided || (is_good && !last->is_moving))) {
-        finish(last, line->wall_ms, is_decided ? "works again after the restart" : "works again without an action");
+        finish(last, line->wall_ms,
+               is_decided ? "works again after the restart" : "works again without an action");
     }
 }
 

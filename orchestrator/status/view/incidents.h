@@ -15,8 +15,8 @@ struct incident {
     uint64_t number;
     int64_t seen_wall_ms, decided_wall_ms, over_wall_ms; /* 0: not (yet) */
     const char *object, *cause, *end;                    /* borrowed from the lines */
-    int64_t last_wall_ms; /* of its newest line */
-    bool is_moving;       /* Ephor has decided about the whole service, and has not finished. */
+    int64_t last_wall_ms;                                /* of its newest line */
+    bool is_moving; /* Ephor has decided about the whole service, and has not finished. */
 };
 
 struct incidents { /* the newest, oldest first */

@@ -29,9 +29,8 @@ static enum sighting judge_check(const struct view *view, int32_t check, int64_t
     uint8_t vote = result.state == STATE_CRITICAL && result.serves ? STATE_WARNING : result.state;
     if (vote == STATE_CRITICAL && result.attempt == 0)
         return SIGHTING_DOWN;
-    return vote <= STATE_WARNING && result.started_wall_ms >= from_wall_ms
-               ? SIGHTING_WORKS
-               : SIGHTING_UNKNOWN;
+    return vote <= STATE_WARNING && result.started_wall_ms >= from_wall_ms ? SIGHTING_WORKS
+                                                                           : SIGHTING_UNKNOWN;
 }
 
 static int64_t lost_wall_ms(const struct view *view)

@@ -195,5 +195,5 @@ int64_t view_state_since(const struct view *view, enum state shown, enum state v
                          int64_t verdict_since_ms)
 {
     return shown == verdict || !view->loss.is_lost ? view_wall_ms(view, verdict_since_ms)
-                            : view->now_wall_ms - view->loss.for_ms;
+                                                   : view->now_wall_ms - view->loss.for_ms;
 }
