@@ -183,10 +183,16 @@ static bool is_silently_down(const struct core *core, const struct object *objec
     return health.serving == SERVING_NO;
 }
 
+static bool has_lapses(const struct core *core, const struct object *object)
+{
+    return object->service != NONE && object->member == NONE && object->vip == NONE &&
+           core_service_more(core, core_service(core, object->service))->stretches > 0;
+}
+
 bool object_has_problem(const struct core *core, const struct object *object)
 {
     return object_state(core, object) != STATE_OK ||
-           (core->rules >= RULES_HEALTH && is_silently_down(core, object)) ||
+           (core->rules >= RULES_HEALTH && (is_silently_down(core, object) || has_lapses(core, object))) ||
            (core->rules >= RULES_BULK_SILENCES &&
             (object_flaps(core, object) || is_disputed(core, object)));
 }
