@@ -33,16 +33,16 @@ struct job {
 
 struct job_more { /* what most jobs need only while they run */
     struct jobs *jobs;
-    struct job *job;       /* NULL: its policy has gone */
-    struct check_run *run; /* NULL: it does not run */
+    struct job *job;         /* NULL: its policy has gone */
+    struct check_run *run;   /* NULL: it does not run */
     struct job_items *items; /* NULL: None fails. */
     int64_t started_wall_ms;
     int64_t received_ms; /* PASSIVE: when the last result came; 0: not looked at yet */
     char *text;          /* what is told of its opinion, and behind its end who holds a VIP, as the
                             newest answer says; NULL: neither */
     uint8_t resource, offender_size; /* of the text: see struct check_more */
-    uint32_t asked_from_s; /* see struct result */
-    uint32_t found_s;      /* PASSIVE: when the last result was found, by its sender's clock */
+    uint32_t asked_from_s;           /* see struct result */
+    uint32_t found_s;  /* PASSIVE: when the last result was found, by its sender's clock */
     bool is_overtaken; /* During this run, the cluster has asked for a new result. */
     struct window window;
     uint8_t failure_cause; /* of the last failure in the window */

@@ -18,7 +18,8 @@ static const char *text_of(const struct job *job)
 static uint8_t find_offender(const struct job *job, const struct observation *o, const char *text)
 {
     const char *name = o->item_count > 0 ? o->items[0].name : text_of(job);
-    size_t size = strnlen(name, o->item_count > 0 ? OBSERVATION_ITEM_SIZE : job->more->offender_size);
+    size_t size =
+        strnlen(name, o->item_count > 0 ? OBSERVATION_ITEM_SIZE : job->more->offender_size);
     return strncmp(text, name, size) == 0 && text[size] == ' ' ? (uint8_t)size : 0;
 }
 
@@ -157,7 +158,8 @@ static void report_items(struct jobs *jobs, struct job *job, const struct observ
     struct observation named = *o;
     if (added != NULL) {
         text_copy(named.items[0].name, sizeof(named.items[0].name), added);
-        text_format(named.output, sizeof(named.output), "%s is now affected, too; %s", added, o->output);
+        text_format(named.output, sizeof(named.output), "%s is now affected, too; %s", added,
+                    o->output);
     }
     keep_text(jobs, job, &named);
     job_report_opinion(jobs, job);
@@ -257,7 +259,8 @@ static bool doubts_urgency(const struct job *job, const struct observation *o)
 {
     bool is_urgent = o->state == EPHOR__STATE__STATE_CRITICAL;
     return job->is_known && job->opinion == STATE_WARNING && job->state == STATE_WARNING &&
-           observation_vote(o) == EPHOR__STATE__STATE_WARNING && is_urgent != job->report.is_urgent &&
+           observation_vote(o) == EPHOR__STATE__STATE_WARNING &&
+           is_urgent != job->report.is_urgent &&
            job->attempt + 1U < (is_urgent ? job->check->fall : job->check->rise);
 }
 

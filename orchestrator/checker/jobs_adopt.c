@@ -2,11 +2,11 @@
  * as it was; then the jobs that are not in it end, and the others take their new places. */
 #include "orchestrator/checker/job.h"
 #include "orchestrator/checker/urgency.h"
+#include "orchestrator/machine/policy/changed_checks.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
-#include "orchestrator/machine/policy/changed_checks.h"
 
 #include <stdlib.h>
 #include <string.h>

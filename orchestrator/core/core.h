@@ -46,9 +46,9 @@ struct controller_state {
     bool is_blind;   /* It has reported that it cannot check, so its opinions do not count. */
     bool is_lagging; /* It does not act, and its opinions do not count. */
     char blind_reason[TEXT_SIZE];
-    char reason[TEXT_SIZE]; /* This says why it is lagging. */
-    char frozen[TEXT_SIZE]; /* This is the text of its file "freeze", or "" without one. */
-    uint8_t resolver;       /* This is the enum state of its name resolution. */
+    char reason[TEXT_SIZE];     /* This says why it is lagging. */
+    char frozen[TEXT_SIZE];     /* This is the text of its file "freeze", or "" without one. */
+    uint8_t resolver;           /* This is the enum state of its name resolution. */
     char unresolved[TEXT_SIZE]; /* This name shows that state. */
     /* The next three fields are set only in a copy for a simulation; see controllers_node. */
     int32_t node;

@@ -108,7 +108,8 @@ enum {
 #define RETURN_MS 10000
 /* Members that fail in the same way within this time probably have one cause. */
 #define ALIKE_MS 30000
-/* So many lapses (lapses.h) within STRETCH_MS are a problem. Each further one doubles the leases. */
+/* So many lapses (lapses.h) within STRETCH_MS are a problem. Each further one doubles the leases.
+ */
 #define LAPSES_MIN 3
 #define LAPSE_STRETCHES_MAX 3
 /* Nodes that fail within this time of each other fail at once (rule 21) ... */

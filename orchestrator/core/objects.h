@@ -26,10 +26,10 @@ struct opinion { /* of one controller about one check */
     uint8_t state;
     bool is_known;
     uint8_t failing : 2; /* enum failing */
-    uint8_t suspect : 2;    /* With attempts > 0, its newest results have this state instead. */
-    uint8_t attempts;   /* the number of those results in a row */
-    uint8_t cause;      /* enum cause, of the newest result that was reported */
-    bool is_urgent : 1; /* Its WARNING stands for a critical finding about a target that serves. */
+    uint8_t suspect : 2; /* With attempts > 0, its newest results have this state instead. */
+    uint8_t attempts;    /* the number of those results in a row */
+    uint8_t cause;       /* enum cause, of the newest result that was reported */
+    bool is_urgent : 1;  /* Its WARNING stands for a critical finding about a target that serves. */
     uint8_t failing_percent : 7; /* It fails now and then; 0: It does not. */
     uint16_t holder;             /* the only node that answers for a VIP, plus 1; 0: not reported */
 };
@@ -37,12 +37,12 @@ struct opinion { /* of one controller about one check */
 struct census {        /* The opinions of all observers about one check, counted by enum state. */
     uint16_t watchers; /* They run the check, whether or not they can judge it. */
     uint16_t silent;   /* They can judge it, but have no result yet. */
-    uint16_t unconfirmed; /* Their newest results contradict their opinion. */
-    uint16_t urgent;      /* Their WARNING stands for a critical finding. */
-    uint16_t votes[3];    /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
-    uint16_t newest[3];   /* the same by the newest results */
-    uint16_t answers[3];  /* results in favour of each; a settled opinion counts as SETTLED */
-    uint16_t failing[3]; /* They report at least FAILING_SUSPECT, _PARTLY and _CLEARLY. */
+    uint16_t unconfirmed;    /* Their newest results contradict their opinion. */
+    uint16_t urgent;         /* Their WARNING stands for a critical finding. */
+    uint16_t votes[3];       /* opinions: OK, WARNING, CRITICAL; UNKNOWN is an abstention */
+    uint16_t newest[3];      /* the same by the newest results */
+    uint16_t answers[3];     /* results in favour of each; a settled opinion counts as SETTLED */
+    uint16_t failing[3];     /* They report at least FAILING_SUSPECT, _PARTLY and _CLEARLY. */
     uint8_t failing_percent; /* the mean of those that report one */
 };
 
@@ -78,20 +78,20 @@ struct check {
         uint8_t vantage, vantage_count; /* enum vantage; of VANTAGE_NUMBER */
         uint8_t placement;              /* enum placement */
         bool failover;                  /* It may move or restart a service. */
-        bool confirm;            /* The results of several controllers are added up for `fall`. */
-        bool asks_holder : 1;    /* It asks which machine answers for a VIP. */
+        bool confirm;         /* The results of several controllers are added up for `fall`. */
+        bool asks_holder : 1; /* It asks which machine answers for a VIP. */
         bool is_ping : 1;
         bool auto_observers : 1; /* Observers get a share of it, without a vote. */
     });
     STRUCT_GROUP(
         state,
-        {                   /* The opinions are elsewhere: core_opinion. */
-          int64_t since_ms; /* of the verdict */
-          uint8_t verdict;  /* enum state */
-          uint8_t told;     /* the last verdict in the journal */
-          bool is_known;    /* A controller has had an opinion under this policy. */
-          bool has_more;    /* scratch: see core_check_more */
-          uint16_t said;    /* the seats that have an opinion, as bits */
+        {                        /* The opinions are elsewhere: core_opinion. */
+          int64_t since_ms;      /* of the verdict */
+          uint8_t verdict;       /* enum state */
+          uint8_t told;          /* the last verdict in the journal */
+          bool is_known;         /* A controller has had an opinion under this policy. */
+          bool has_more;         /* scratch: see core_check_more */
+          uint16_t said;         /* the seats that have an opinion, as bits */
           bool is_quiet : 1;     /* scratch of survey.c: distribution_is_quiet, as of `answers` */
           uint8_t probation : 2; /* enum probation */
           bool is_urgent; /* The verdict is CRITICAL, although the target serves: check_vote. */
@@ -111,11 +111,11 @@ struct check_news {         /* A check has become worse within its state: see ch
 
 enum { FAILURE_SIZE = 69, LEFT_DOUBLINGS_MAX = 5 };
 
-struct partial { /* of a check that fails now and then: verdicts/partial.h */
-    int64_t since_ms; /* when its share was first agreed; 0: It has none. */
-    uint8_t failing; /* enum failing, as agreed */
-    bool is_raised; /* Its verdict would be OK without the share. */
-    uint8_t cause; /* enum cause, of a recent failure */
+struct partial {                /* of a check that fails now and then: verdicts/partial.h */
+    int64_t since_ms;           /* when its share was first agreed; 0: It has none. */
+    uint8_t failing;            /* enum failing, as agreed */
+    bool is_raised;             /* Its verdict would be OK without the share. */
+    uint8_t cause;              /* enum cause, of a recent failure */
     char failure[FAILURE_SIZE]; /* the output of that */
 };
 
@@ -235,8 +235,8 @@ struct member {
 
 struct member_more { /* More state, for members that have failed or were restarted. */
     struct budget restarts;
-    uint32_t tries;              /* restarts in this incident */
-    uint8_t failed_stops;        /* in a row, up to FAILED_STOPS_MAX */
+    uint32_t tries;         /* restarts in this incident */
+    uint8_t failed_stops;   /* in a row, up to FAILED_STOPS_MAX */
     uint8_t left_doublings; /* See better_member.h for these two. */
     int64_t left_until_ms;
     uint64_t order;              /* of the newest restart, or of the stop of a leftover */
@@ -273,7 +273,7 @@ struct service {
     bool is_tied;       /* It has ties, or others have some with it. */
     bool is_needed : 1; /* Its failure holds the restarts of others. */
     bool has_followers; /* Others are `together` with it. */
-    bool is_apart : 1;      /* It is `apart` from another one. */
+    bool is_apart : 1;  /* It is `apart` from another one. */
     bool has_more;      /* see core_service_more */
     STRUCT_GROUP(state, {
         uint8_t phase;        /* enum phase */

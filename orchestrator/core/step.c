@@ -14,6 +14,7 @@
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
@@ -22,10 +23,9 @@
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/observer_census.h"
 #include "orchestrator/core/verdicts/partial.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/verdicts/probation.h"
-#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 
@@ -82,7 +82,8 @@ static bool is_outvoted(const struct core *core, const struct check *check,
         return true;
     bool is_urgent = core->rules >= RULES_HEALTH && change->is_urgent;
     return core->rules >= RULES_TRUTHFUL &&
-           (newest != check_vote(check) || vote_shown((uint8_t)newest, is_urgent) != check->verdict) &&
+           (newest != check_vote(check) ||
+            vote_shown((uint8_t)newest, is_urgent) != check->verdict) &&
            (check->verdict == STATE_WARNING || check->verdict == STATE_CRITICAL) &&
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
 }

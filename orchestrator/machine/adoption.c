@@ -8,11 +8,11 @@
 #include "orchestrator/machine/discovery/discovery.h"
 #include "orchestrator/machine/discovery/graft.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/policy/changed_checks.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_patch.h"
 #include "orchestrator/machine/retired_nodes.h"
 #include "orchestrator/proto/message_copy.h"
-#include "orchestrator/machine/policy/changed_checks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -324,7 +324,8 @@ static bool carry_state(struct successor *s, const struct machine *machine, cons
     s->core->term = machine->term;
     if (machine->core != NULL && machine->core->rules >= RULES_HEALTH &&
         fact->body_case == EPHOR__FACT__BODY_POLICY)
-        changed_checks_mark(s->core, &s->shared->bytes, machine->core, &machine->shared_policy->bytes);
+        changed_checks_mark(s->core, &s->shared->bytes, machine->core,
+                            &machine->shared_policy->bytes);
     s->core->policy_file =
         policy_digest_number(fact->body_case == EPHOR__FACT__BODY_POLICY ? fact->policy->digest
                                                                          : machine->policy_digest);

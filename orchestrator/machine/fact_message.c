@@ -109,12 +109,13 @@ static bool census_from_message(const Ephor__Census *m, struct fact *fact,
         struct census_change *to = &changes[i];
         *to = (struct census_change){.check = from->check,
                                      .watchers = from->watchers,
-.urgent = from->urgent,
+                                     .urgent = from->urgent,
                                      .silent = from->silent,
                                      .unconfirmed = from->unconfirmed};
         to->failing_percent = from->failing_percent;
-        if ((from->n_failing > 0 && !counts_from_message(from->failing, from->n_failing, to->failing)) ||
-!counts_from_message(from->votes, from->n_votes, to->votes) ||
+        if ((from->n_failing > 0 &&
+             !counts_from_message(from->failing, from->n_failing, to->failing)) ||
+            !counts_from_message(from->votes, from->n_votes, to->votes) ||
             !counts_from_message(from->newest, from->n_newest, to->newest) ||
             !counts_from_message(from->answers, from->n_answers, to->answers))
             return false;

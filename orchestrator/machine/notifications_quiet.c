@@ -192,7 +192,8 @@ static bool has_lapses(const struct core *core, const struct object *object)
 bool object_has_problem(const struct core *core, const struct object *object)
 {
     return object_state(core, object) != STATE_OK ||
-           (core->rules >= RULES_HEALTH && (is_silently_down(core, object) || has_lapses(core, object))) ||
+           (core->rules >= RULES_HEALTH &&
+            (is_silently_down(core, object) || has_lapses(core, object))) ||
            (core->rules >= RULES_BULK_SILENCES &&
             (object_flaps(core, object) || is_disputed(core, object)));
 }
@@ -333,8 +334,8 @@ static bool has_own_problem(const struct core *core, int32_t i)
     const struct service *s = core_service(core, i);
     char text[LINE_SIZE];
     return s->phase == PHASE_STEADY && s->active != NONE &&
-           (health_of_service(core, i).serving == SERVING_NO || replication_problem(core, i, text) != NULL ||
-            unconfirmed_stop_find(core, s) != NONE);
+           (health_of_service(core, i).serving == SERVING_NO ||
+            replication_problem(core, i, text) != NULL || unconfirmed_stop_find(core, s) != NONE);
 }
 
 /* Is all of its trouble on nodes of which nothing is to be heard? Maintenance alone, where the
@@ -394,7 +395,8 @@ enum quiet notifications_quiet(const struct notifications *notifications, const 
     if (silence == NULL)
         silence = &unused;
     if (!object_find(core, name, &object))
-        return silence_quiet(*silence = notifications_silence_by_name(notifications, name, wall_ms));
+        return silence_quiet(*silence =
+                                 notifications_silence_by_name(notifications, name, wall_ms));
     *silence = NULL;
     if (object_cannot_be_silenced(core, &object))
         return QUIET_NOT;

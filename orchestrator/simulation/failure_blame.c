@@ -177,7 +177,8 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;
     char problem[LINE_SIZE];
     if (is_unnoticed(w, s))
-        blame(o, d.rule, BLAME_CHECKS, d.rule == RULE_UNPROVEN ? d.text : _("no check reports the failure"));
+        blame(o, d.rule, BLAME_CHECKS,
+              d.rule == RULE_UNPROVEN ? d.text : _("no check reports the failure"));
     else if (d.rule == RULE_FENCE)
         blame_fencing(w, service, &d, o);
     else if (o->track.has_hook_failed)

@@ -60,7 +60,8 @@ static void report_list(struct simulation *p, int32_t first, enum state state, e
                         int64_t at_ms)
 {
     for (int32_t i = first; i != NONE; i = core_check(p->core, i)->next)
-        if (state != STATE_OK || core_check_more(p->core, core_check(p->core, i))->changed_index == 0)
+        if (state != STATE_OK ||
+            core_check_more(p->core, core_check(p->core, i))->changed_index == 0)
             simulation_report(p, i, state, cause, at_ms);
 }
 
@@ -290,7 +291,8 @@ static void repeat_failures(struct simulation *p)
 {
     for (uint32_t i = 0; i < p->forecast->count; i++) {
         const struct forecast_wish *w = &p->forecast->wishes[i];
-        int32_t member = w->kind == FORECAST_FAIL ? dependency_member_on(p->core, w->service, w->node) : NONE;
+        int32_t member =
+            w->kind == FORECAST_FAIL ? dependency_member_on(p->core, w->service, w->node) : NONE;
         if (member != NONE && core_member(p->core, member)->rule == RULE_STALE)
             simulation_report_member(p, w->service, w->node, STATE_CRITICAL, p->core->at_ms);
     }

@@ -145,7 +145,8 @@ static void member_form(struct core *core, struct member *m, const struct servic
             more->tries = service_settings(s)->restart_tries;
         budget_form(&more->restarts, now_ms, service_settings(s)->restart_window_ms);
         budget_form(&more->falls, now_ms, service_settings(s)->flaps_window_ms);
-        more->stale_until_ms = more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
+        more->stale_until_ms =
+            more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
         more->was_cut_off &= more->stale_until_ms != 0;
         if (more->unconfirmed_stop_ms != 0)
             more->unconfirmed_stop_ms =

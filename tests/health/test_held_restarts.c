@@ -97,10 +97,8 @@ static const struct {
     int64_t apart_ms;
     uint32_t restarts;
 } likenesses[] = {
-    {CAUSE_WRONG, CAUSE_WRONG, GRACE_MS, 0},
-    {CAUSE_HUNG, CAUSE_HUNG, GRACE_MS, 0},
-    {CAUSE_WRONG, CAUSE_HUNG, GRACE_MS, 1},
-    {CAUSE_WRONG, CAUSE_WRONG, ALIKE_MS, 1},
+    {CAUSE_WRONG, CAUSE_WRONG, GRACE_MS, 0}, {CAUSE_HUNG, CAUSE_HUNG, GRACE_MS, 0},
+    {CAUSE_WRONG, CAUSE_HUNG, GRACE_MS, 1},  {CAUSE_WRONG, CAUSE_WRONG, ALIKE_MS, 1},
     {CAUSE_REFUSED, CAUSE_REFUSED, 0, 1},
 };
 
@@ -118,7 +116,8 @@ TEST(only_a_like_failure_holds_the_active_member, .rows = COUNT_OF(likenesses))
 TEST(a_forecast_restarts_like_members_in_turn)
 {
     const struct forecast forecast = {.wishes = {{FORECAST_FAIL, 0, 1}, {FORECAST_FAIL, 0, 0}},
-                                      .count = 2, .restart_helps = true};
+                                      .count = 2,
+                                      .restart_helps = true};
     begin();
     ck_assert(forecast_run(b.core, &forecast, &b.effects, NULL, NULL));
     int64_t at_ms = core_member_more(b.core, core_member(b.core, ON_N1))->restarts.at_ms[0];
@@ -223,12 +222,14 @@ TEST(a_controller_that_starts_from_a_snapshot_decides_the_same, .rows = 4)
         ck_assert(snapshot_read(copy, bytes, snapshot_write(b.core, bytes)));
         core_mark_all_stale(copy);
         bench_wait(&b, 500);
-        const struct fact tick = {.kind = FACT_TICK, .index = b.index, .term = b.term, .at_ms = b.at_ms};
+        const struct fact tick = {
+            .kind = FACT_TICK, .index = b.index, .term = b.term, .at_ms = b.at_ms};
         bool was_asked = b.index > copy->index + 1;
         core_step(copy, &tick, &b.effects);
         size_t size = snapshot_write(b.core, bytes);
-        ck_assert_msg(was_asked || (snapshot_write(copy, others) == size && memcmp(bytes, others, size) == 0),
-                      "they differ after step %d", step);
+        ck_assert_msg(
+            was_asked || (snapshot_write(copy, others) == size && memcmp(bytes, others, size) == 0),
+            "they differ after step %d", step);
         free(copy);
     }
 }

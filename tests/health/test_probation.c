@@ -124,7 +124,8 @@ TEST(checks_of_each_scope_earn_their_power, .rows = 6)
 
 TEST(a_forecast_knows_what_a_typo_leaves_protected, .rows = 2)
 {
-    const struct forecast forecast = {.wishes = {{_i ? FORECAST_DOWN : FORECAST_FAIL, 0, 0}}, .count = 1};
+    const struct forecast forecast = {.wishes = {{_i ? FORECAST_DOWN : FORECAST_FAIL, 0, 0}},
+                                      .count = 1};
     begin();
     apply_typo();
     ck_assert(forecast_run(b.core, &forecast, &b.effects, NULL, NULL));

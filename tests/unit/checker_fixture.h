@@ -44,7 +44,7 @@ static struct {
     uint32_t fresh_ms;   /* likewise, and all are passive; 0: they are plugins */
     int largest;
     uint64_t policy_index;
-    int32_t answer_err;  /* what the quorum says to proposals */
+    int32_t answer_err; /* what the quorum says to proposals */
     bool may_fail_over;
     bool answers;        /* does it answer at all */
     uint64_t last_index; /* policy index of the newest proposal */

@@ -196,7 +196,8 @@ const struct conf_row conf_service_rows[] = {
     ARRAY("services.*.inhibited_by", NAME, DEPENDENCIES_MAX, .formerly = "hangs_on",
           .fallback = "[]",
           .help = "Services on which this one depends. While one of them is down, receivers that "
-                  "are notified about it are not notified about this service, and its failed members are not restarted."),
+                  "are notified about it are not notified about this service, and its failed "
+                  "members are not restarted."),
     TEXT("services.*.availability_target", PERCENT, 15, .flags = CONF_IN_DEFAULTS,
          .help = "Uptime that the service should reach, such as \"99.9%\". The availability "
                  "report compares with it; it does not affect any decision."),

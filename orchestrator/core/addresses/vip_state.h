@@ -49,8 +49,8 @@ struct vip {
         uint8_t promises; /* enum promises */
         uint8_t partner_count;
         int32_t partners[PARTNERS_MAX]; /* Its holder cannot keep it without each of these nodes. */
-        bool is_proven; /* A node has held it under this policy, so it is not foreign. */
-        bool is_missed; /* the journal tells that it is not seen on its holder */
+        bool is_proven;           /* A node has held it under this policy, so it is not foreign. */
+        bool is_missed;           /* the journal tells that it is not seen on its holder */
         bool has_moved_for_check; /* Its checks have not passed since then (address_check.h). */
         int64_t granted_ms;
         struct budget put_backs; /* when it was missing and was granted again: rule 15 */

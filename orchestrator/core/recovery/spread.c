@@ -7,16 +7,16 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/rules/lapses.h"
-#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 /* ---------------------------------------------------------------- how many work */
 
@@ -132,7 +132,8 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
     decide_member(core, member, NULL, &restart);
     rule_wake(d, restart.wake_ms);
     verdict_explain_member(core, member, why);
-    return m->step != STEP_IDLE || restart.acts || decide_doubts_failure(restart.rule) ? RULE_NONE : RULE_MOVE;
+    return m->step != STEP_IDLE || restart.acts || decide_doubts_failure(restart.rule) ? RULE_NONE
+                                                                                       : RULE_MOVE;
 }
 
 /* Members that are fit, or would be without maintenance of this node. */
@@ -317,7 +318,8 @@ static bool next_rebalance(const struct core *core, int32_t service, struct rule
         if (from == NONE)
             return false; /* first everything has a place */
         int32_t best = lightest(core, service, i, from);
-        if (best == NONE || !fit_is_ready(core, best) || !may_give(core, v) || better_member_penalty(core, best) > 0 ||
+        if (best == NONE || !fit_is_ready(core, best) || !may_give(core, v) ||
+            better_member_penalty(core, best) > 0 ||
             (vip != NONE && v->load <= core_vip(core, vip)->load))
             continue;
         if (is_smaller(load_of(core, best, NONE) + v->load, core_member(core, best),
@@ -365,7 +367,8 @@ static void next(const struct core *core, int32_t service, struct rule_trace *tr
         *d = held;
         return;
     }
-    if (!next_rebalance(core, service, trace, d, turn) && !address_check_holds(core, s, trace, d) && !probation_holds(core, s, trace, d))
+    if (!next_rebalance(core, service, trace, d, turn) && !address_check_holds(core, s, trace, d) &&
+        !probation_holds(core, s, trace, d))
         rule_decide(d, trace, RULE_HEALTHY, "%u of %d members work",
                     dependency_count_working(core, s), s->member_count);
 }
@@ -439,7 +442,8 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
                       struct turn turn, struct effects *effects)
 {
     struct vip *vip = core_vip(core, turn.vip);
-    bool is_failure = d->rule == RULE_MOVE || move_limits_is_trial(d->rule) || d->rule == RULE_OUT_OF_REACH;
+    bool is_failure =
+        d->rule == RULE_MOVE || move_limits_is_trial(d->rule) || d->rule == RULE_OUT_OF_REACH;
     if (turn.target != NONE) {
         vip_grant(core, vip, core_member(core, turn.target)->node, effects);
         return;

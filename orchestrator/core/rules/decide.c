@@ -10,19 +10,19 @@
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/address_loss.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/decide_ties.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
-#include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/decide_ties.h"
-#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 
@@ -46,14 +46,15 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
 }
 
 void decide_move(const struct core *core, struct rule_trace *trace, struct decision *d,
-                        enum rule rule, int32_t target, const char *why)
+                 enum rule rule, int32_t target, const char *why)
 {
     if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
         !site_allows_move(core, target, rule, trace, d))
         return;
     const char *name = core_node_of(core, target)->name;
     if (core->rules >= RULES_HEALTH && fit_is_unmeasured(core, target))
-        rule_decide(d, trace, rule, "to %s, although its state is unknown (rule %d): %s", name, RULE_LAST_RESORT, why);
+        rule_decide(d, trace, rule, "to %s, although its state is unknown (rule %d): %s", name,
+                    RULE_LAST_RESORT, why);
     else
         rule_decide(d, trace, rule, "to %s: %s", name, why);
     d->acts = true;

@@ -7,12 +7,12 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/rules/shared_cause.h"
 
 bool decide_doubts_failure(enum rule rule)
 {
@@ -173,7 +173,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
         return;
     const char *obstacle = restart_obstacle(core, member, d, text);
     bool may_act = obstacle == NULL || core_is_active(core, member);
-    if (may_act && (shared_cause_holds(core, member, trace, d) || evidence_holds(core, member, trace, d)))
+    if (may_act &&
+        (shared_cause_holds(core, member, trace, d) || evidence_holds(core, member, trace, d)))
         return;
     if (obstacle != NULL) {
         rule_pass(trace, RULE_RESTART_FIRST, "%s is not restarted: %s",

@@ -25,7 +25,7 @@ static bool has_to_stop(const struct core *core, int32_t service)
 /* An active service that requires another one is stopped before that is moved, or when that is
  * active nowhere. One that is not active waits for those before it. */
 bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
-                         struct decision *d)
+                  struct decision *d)
 {
     const struct service *s = core_service(core, service);
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
@@ -59,7 +59,7 @@ bool decide_order(const struct core *core, int32_t service, struct rule_trace *t
 
 /* Where its head is. What an operator did with the head goes for it, too. */
 bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace,
-                          struct decision *d)
+                   struct decision *d)
 {
     int32_t head = dependency_head(core, service);
     const struct service *s = core_service(core, service), *h = core_service(core, head);
@@ -102,7 +102,7 @@ static int32_t in_its_way(const struct core *core, int32_t service)
 }
 
 bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace,
-                        struct decision *d)
+                 struct decision *d)
 {
     int32_t other = dependency_head(core, service) == service ? in_its_way(core, service) : NONE;
     int32_t best =

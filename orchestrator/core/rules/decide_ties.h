@@ -6,9 +6,12 @@
 
 /* These apply `requires` and `after`, `together`, and `apart`. They return true if that has settled
  * the decision. */
-bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace, struct decision *decision);
-bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace, struct decision *decision);
-bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace, struct decision *decision);
+bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
+                  struct decision *decision);
+bool decide_follow(const struct core *core, int32_t service, struct rule_trace *trace,
+                   struct decision *decision);
+bool decide_part(const struct core *core, int32_t service, struct rule_trace *trace,
+                 struct decision *decision);
 
 /* Do its ties let this service stay on its active member? */
 bool decide_ties_are_met(const struct core *core, int32_t service);

@@ -1,9 +1,9 @@
 #include "orchestrator/core/rules/evidence.h"
 
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
-#include "orchestrator/core/rules/dependencies.h"
 
 static bool is_stale(const struct core *core, const struct member *m)
 {

@@ -33,11 +33,13 @@ static void explain_vips(const struct core *core, int32_t service, struct rule_t
 }
 
 /* The decision about the service covers only its active member. One of the others is an example. */
-static void explain_restraint(const struct core *core, const struct service *s, struct rule_trace *trace)
+static void explain_restraint(const struct core *core, const struct service *s,
+                              struct rule_trace *trace)
 {
     char text[LINE_SIZE];
     struct decision d = {.rule = RULE_NONE};
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && !decide_doubts_failure(d.rule); i++)
+    for (int32_t i = s->member_first;
+         i < s->member_first + s->member_count && !decide_doubts_failure(d.rule); i++)
         if (i != s->active)
             decide_member(core, i, NULL, &d);
     if (decide_doubts_failure(d.rule) && d.rule != s->rule)

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -13,9 +14,8 @@
 #include "orchestrator/core/rules/rule_trace.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
-#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/verdicts/probation.h"
-#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -144,7 +144,8 @@ static bool is_last_resort(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     bool has_data = s->can_promote || s->can_demote || replication_of(core, m->service) != NULL;
-    bool moves_addresses = s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
+    bool moves_addresses =
+        s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
     return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
            !has_data && moves_addresses && lacks_holder(core, s);
 }
@@ -156,7 +157,8 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     char text[TEXT_SIZE];
     if (!can_begin(core, member, reason))
         return false;
-    if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) || is_last_resort(core, member))
+    if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) ||
+        is_last_resort(core, member))
         return true;
     return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }

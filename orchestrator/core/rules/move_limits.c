@@ -1,9 +1,9 @@
 #include "orchestrator/core/rules/move_limits.h"
 
-#include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/lapses.h"
 
 /* Rule 10: next_ms is when the next move may be made. */
 static void settle_no_moves(const struct core *core, const struct service *s, int64_t next_ms,

@@ -5,9 +5,9 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
-#include "orchestrator/core/rules/evidence.h"
 
 #include <string.h>
 

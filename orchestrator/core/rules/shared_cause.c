@@ -21,9 +21,8 @@ static bool fails_by_itself(const struct core *core, int32_t i)
     const struct member *m = core_member(core, i);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    bool is_down =
-        m->verdict == STATE_CRITICAL ||
-        (m->verdict == STATE_UNKNOWN && cause_of_member(core, m) != RULE_NONE);
+    bool is_down = m->verdict == STATE_CRITICAL ||
+                   (m->verdict == STATE_UNKNOWN && cause_of_member(core, m) != RULE_NONE);
     return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node->reach == REACH_UP &&
            node->verdict != STATE_CRITICAL && !node->in_maintenance;
 }
@@ -126,11 +125,12 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
     return next_ms;
 }
 
-/* ---------------------------------------------------------------- rule 40: one restart as a test */
+/* ---------------------------------------------------------------- rule 40: one restart as a test
+ */
 
 /* Some causes leave the members in need of a restart when they end, so the test is repeated. */
-static bool awaits_test(const struct core *core, const struct service *s, int64_t pause_ms, struct rule_trace *trace,
-                        struct decision *d)
+static bool awaits_test(const struct core *core, const struct service *s, int64_t pause_ms,
+                        struct rule_trace *trace, struct decision *d)
 {
     int64_t next_ms = core->at_ms;
     const char *tested = NULL;
@@ -176,8 +176,7 @@ static bool holds_alike(const struct core *core, int32_t member, struct rule_tra
     const struct service *s = core_service(core, m->service);
     /* Where nothing listens, a restart interrupts no client and is the only cure. */
     bool refuses = symptom_of(core, m) == CAUSE_REFUSED;
-    if (refuses &&
-        core_member_more(core, m)->tries < service_settings(s)->restart_tries)
+    if (refuses && core_member_more(core, m)->tries < service_settings(s)->restart_tries)
         return false;
     if (awaits_test(core, s, service_settings(s)->restart_window_ms / (refuses ? 20 : 2), trace, d))
         return true;

@@ -3,9 +3,9 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
-#include "orchestrator/core/rules/move_limits.h"
 
 #include <string.h>
 

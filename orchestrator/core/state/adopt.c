@@ -16,8 +16,8 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/state/stale.h"
-#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 
@@ -117,24 +117,25 @@ static void carry_holders(struct core *fresh, struct check *to, const struct cor
     }
 }
 
-static void carry_check(struct core *fresh, struct check *to, const struct core *old, const struct check *from, bool is_changed)
+static void carry_check(struct core *fresh, struct check *to, const struct core *old,
+                        const struct check *from, bool is_changed)
 {
-        to->state = from->state;
-        to->said = 0; /* These two are set when the other arrays are written. */
-        to->has_more = to->is_quiet = false;
-        for (uint32_t seat = 1; from->said >> seat != 0; seat++)
-            if (core_opinion(old, from, seat)->is_known)
-                *core_change_opinion(fresh, to, seat) = *core_opinion(old, from, seat);
-        carry_holders(fresh, to, old);
-        if (from->has_more) {
-            struct check_more *more = core_change_check(fresh, to);
-            *more = *core_check_more(old, from);
-            if (is_changed)
- more->changed_index = 0;
-            if (to->auto_observers != from->auto_observers || (is_changed && to->auto_observers) ||
-                (to->observers == 0 && !to->auto_observers))
-                more->census = (struct census){0};
-        }
+    to->state = from->state;
+    to->said = 0; /* These two are set when the other arrays are written. */
+    to->has_more = to->is_quiet = false;
+    for (uint32_t seat = 1; from->said >> seat != 0; seat++)
+        if (core_opinion(old, from, seat)->is_known)
+            *core_change_opinion(fresh, to, seat) = *core_opinion(old, from, seat);
+    carry_holders(fresh, to, old);
+    if (from->has_more) {
+        struct check_more *more = core_change_check(fresh, to);
+        *more = *core_check_more(old, from);
+        if (is_changed)
+            more->changed_index = 0;
+        if (to->auto_observers != from->auto_observers || (is_changed && to->auto_observers) ||
+            (to->observers == 0 && !to->auto_observers))
+            more->census = (struct census){0};
+    }
 }
 
 static void carry_checks(struct core *fresh, const struct core *old)
@@ -149,8 +150,10 @@ static void carry_checks(struct core *fresh, const struct core *old)
         bool is_changed = to->probation == PROBATION_CHANGED;
         enum probation probation = probation_at_adoption(fresh, to, old, from);
         is_changed &= probation != PROBATION_NONE;
-        /* The failure of a wrong check must not count once the corrected one has passed elsewhere. */
-        if (from != NULL && is_changed && !check_has_power(from) && check_vote(from) == STATE_CRITICAL)
+        /* The failure of a wrong check must not count once the corrected one has passed elsewhere.
+         */
+        if (from != NULL && is_changed && !check_has_power(from) &&
+            check_vote(from) == STATE_CRITICAL)
             to->told = from->told;
         else if (from != NULL)
             carry_check(fresh, to, old, from, is_changed);

@@ -4,8 +4,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/distribution.h"
-#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/core/verdicts/probation.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 
@@ -35,7 +35,8 @@ static void add_shares(struct census *census, const struct census_change *change
 {
     for (int i = 0; i < 3; i++)
         census->failing[i] = saturated(change->failing[i]);
-    census->failing_percent = (uint8_t)(change->failing_percent < 100 ? change->failing_percent : 100);
+    census->failing_percent =
+        (uint8_t)(change->failing_percent < 100 ? change->failing_percent : 100);
 }
 
 /* Of a check that asks for observers. */
@@ -65,7 +66,8 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (is.observers != was.observers) /* a controller gets a place, or loses one */
         verdict_touch(effects, change->check);
     /* No controller's text is the evidence. */
-    if (check->verdict != before && census.watchers > 0 && !check->auto_observers && !core_check_more(core, check)->partial.is_raised) {
+    if (check->verdict != before && census.watchers > 0 && !check->auto_observers &&
+        !core_check_more(core, check)->partial.is_raised) {
         char text[LINE_SIZE];
         core_census_text(&census, text);
         struct check_more *more = core_change_check(core, check);
@@ -118,7 +120,8 @@ void core_census_text(const struct census *census, char text[LINE_SIZE])
     text[0] = '\0';
     for (int i = 0; i < 3; i++) {
         told += census->newest[order[i]];
-        add_some(text, census, census_shown(census, order[i]), _("report "), _(state_name(order[i])));
+        add_some(text, census, census_shown(census, order[i]), _("report "),
+                 _(state_name(order[i])));
     }
     add_some(text, census, census->silent, "", _("have no result yet"));
     add_some(text, census, census->watchers > told ? census->watchers - told : 0, "",

@@ -6,7 +6,8 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
-/* Returns the probation with which a check of a new policy begins. `from` is its predecessor, or NULL. */
+/* Returns the probation with which a check of a new policy begins. `from` is its predecessor, or
+ * NULL. */
 enum probation probation_at_adoption(const struct core *fresh, const struct check *to,
                                      const struct core *old, const struct check *from);
 

@@ -79,7 +79,8 @@ int32_t coupling_select_group(const struct coupling *c, int32_t service, struct 
         const struct service *s = core_service(c->core, slice->services.whole[i]);
         const struct tie *ties = core_service_more(c->core, s)->ties;
         for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
-            if (ties[t].kind != DEPENDENCY_INHIBITED_BY || dependency_holds_actions(c->core, slice->services.whole[i], ties[t]))
+            if (ties[t].kind != DEPENDENCY_INHIBITED_BY ||
+                dependency_holds_actions(c->core, slice->services.whole[i], ties[t]))
                 add_ring(c->next_in_group, ties[t].other, slice);
     }
     slice_add_controllers(slice);

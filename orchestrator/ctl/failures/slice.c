@@ -262,7 +262,8 @@ static void copy_service_more(const struct slice *slice, const struct service_mo
     memcpy(to, from, sizeof(*to));
     memset(to->ties, 0, sizeof(to->ties));
     for (int t = 0; t < DEPENDENCIES_MAX && from->ties[t].kind != DEPENDENCY_NONE; t++) {
-        if (from->ties[t].kind == DEPENDENCY_INHIBITED_BY && slice->services.local[from->ties[t].other] == NONE)
+        if (from->ties[t].kind == DEPENDENCY_INHIBITED_BY &&
+            slice->services.local[from->ties[t].other] == NONE)
             continue;
         to->ties[count].kind = from->ties[t].kind;
         to->ties[count++].other = slice->services.local[from->ties[t].other];

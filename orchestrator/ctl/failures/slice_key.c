@@ -121,7 +121,8 @@ static void add_check(struct slice_key *key, const struct core *core, const stru
     add(key, &core_check_more(core, from)->census, sizeof(struct census));
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, from, seat);
-        const uint8_t fields[] = {o->state, o->suspect, o->attempts, o->failing, o->failing_percent};
+        const uint8_t fields[] = {o->state, o->suspect, o->attempts, o->failing,
+                                  o->failing_percent};
         if (o->is_known)
             add(key, fields, sizeof(fields));
     }

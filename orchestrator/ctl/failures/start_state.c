@@ -3,9 +3,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/simulation/simulation.h"
-#include "orchestrator/core/verdicts/probation.h"
 
 #include <stdlib.h>
 

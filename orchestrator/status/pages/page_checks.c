@@ -203,8 +203,8 @@ static void check_head(struct page *p, int32_t i)
     if (check->failover && !check_has_power(check))
         put(p, ", and its result can move services once it has passed.");
     else
-    put(p, check->failover ? ", and its result can move services."
-                           : N_(", for information only: it does not move services."));
+        put(p, check->failover ? ", and its result can move services."
+                               : N_(", for information only: it does not move services."));
     page_paragraph_end(p);
 }
 
