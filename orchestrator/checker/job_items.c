@@ -1,5 +1,5 @@
-/* Follows the failing items of a check, with `fall` and `rise` as for its state. Only the items that
- * are as bad as the whole result count, so that a further warning does not repeat an alarm. */
+/* Follows the failing items of a check, with `fall` and `rise` as for its state. Only the items
+ * that are as bad as the whole result count, so that a further warning does not repeat an alarm. */
 #include "orchestrator/checker/job.h"
 #include "orchestrator/core/verdicts/item_set.h"
 

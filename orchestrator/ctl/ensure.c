@@ -89,7 +89,8 @@ static bool has_silence(const struct ctl *ctl, const json_t *status, const char 
 {
     bool is_downtime = strcmp(ctl->subcommand, "downtime") == 0;
     char normal[HOURS_TEXT_SIZE];
-    const char *hours = ctl->roll.hours.count > 0 ? hours_normalize(ctl->roll.hours.items[0], normal) : "";
+    const char *hours =
+        ctl->roll.hours.count > 0 ? hours_normalize(ctl->roll.hours.items[0], normal) : "";
     FOR_EACH_JSON (silence, json_object_get(status, "silences")) {
         if (has_text(silence, "object", name) && has_text(silence, "hours", hours) &&
             has_text(silence, "kind", "downtime") == is_downtime &&

@@ -115,7 +115,8 @@ static const struct subcommand subcommands[] = {
      "downtime OBJECT... [--at TIME] --for TIME [--reason TEXT] | --off;\n"
      "           recurring: [--hours HOURS]; instead of objects: [--label SELECTOR]",
      "suppress notifications for objects, now or in a planned period", 0, OPERANDS_MAX,
-     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT), HAS(HOURS), HAS(LABEL), HAS(ENSURE)), ask_downtime},
+     TAKES(HAS(REASON), HAS(OFF), HAS(FOR), HAS(AT), HAS(HOURS), HAS(LABEL), HAS(ENSURE)),
+     ask_downtime},
     {"downtimes", "downtimes", "list current and planned downtimes", 0, 0,
      TAKES(HAS(OUTPUT), HAS(WATCH), HAS(CONSISTENT)), show_downtimes},
     {"public", "public VERB [ARGUMENT]...",

@@ -83,7 +83,8 @@ static const char *why_not(const struct notifications *notifications, const stru
         return "a downtime needs an end: specify its length";
     if (asked->from_wall_ms > wall_ms + SWITCH_MAX_MS)
         return "a downtime begins within a year";
-    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !is_view_only && !object_has_problem(core, &object)) {
+    if (asked->kind == EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT && !is_view_only &&
+        !object_has_problem(core, &object)) {
         text_format(text, LINE_SIZE,
                     "%.100s is ok, there is nothing to acknowledge; use 'ephorctl downtime' for "
                     "planned work",
@@ -241,7 +242,8 @@ void notifications_apply(struct notifications *notifications, const struct core 
 /* What flaps is well again and again, and still the same problem. */
 static bool is_well(const struct core *core, const struct object *object)
 {
-    return !object_exists(object) || (!object_flaps(core, object) && !object_has_problem(core, object));
+    return !object_exists(object) ||
+           (!object_flaps(core, object) && !object_has_problem(core, object));
 }
 
 /* The wall clock of any controller may be wrong for a while, and must not delete a silence then. So
@@ -263,8 +265,8 @@ static bool has_run_out(struct silence *silence, int64_t at_ms, int64_t wall_ms)
 }
 
 /* Why it ends by itself; NULL: it does not yet. */
-static const char *why_over(const struct notifications *notifications, struct silence *silence, const struct core *core, int64_t at_ms,
-                            int64_t wall_ms, bool is_stale)
+static const char *why_over(const struct notifications *notifications, struct silence *silence,
+                            const struct core *core, int64_t at_ms, int64_t wall_ms, bool is_stale)
 {
     if (core->rules >= RULES_TWO_CLOCKS ? has_run_out(silence, at_ms, wall_ms)
                                         : silence_has_expired(silence, wall_ms))
@@ -272,7 +274,8 @@ static const char *why_over(const struct notifications *notifications, struct si
     if (is_stale && !object_find(core, silence->object, &silence->about) && !silence->is_view_only)
         return "it is no longer in the policy";
     if (silence->kind != SILENCE_ACKNOWLEDGEMENT ||
-        (silence->is_view_only && notifications_find_notified(notifications, silence->object) != NULL))
+        (silence->is_view_only &&
+         notifications_find_notified(notifications, silence->object) != NULL))
         return NULL;
     return is_well(core, &silence->about) ? "it is ok again" : NULL;
 }

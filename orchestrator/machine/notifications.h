@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 enum {
-    SILENCES_MAX = 1024,      /* of one request, and in all before RULES_HEALTH */
-    DOWNTIMES_MAX = 8192,     /* however large the policy is, because the status lists them all */
+    SILENCES_MAX = 1024,  /* of one request, and in all before RULES_HEALTH */
+    DOWNTIMES_MAX = 8192, /* however large the policy is, because the status lists them all */
     ACKNOWLEDGEMENTS_MAX = 4096,
     SILENCE_BUCKETS = 2039,   /* a prime */
     SILENCES_FIRST_MAX = 256, /* until all controllers support RULES_BULK_SILENCES */
@@ -49,7 +49,7 @@ struct silence { /* no messages about an object; nothing is moved by it */
     int64_t until_at_ms;          /* the same in core time, as far as it is known */
     struct recurrence recurrence; /* A downtime that recurs has no end. */
     uint16_t next;                /* the next older one of its bucket, plus 1; not in snapshots */
-    bool is_view_only; /* See notifications_is_view_only. */
+    bool is_view_only;            /* See notifications_is_view_only. */
 };
 
 static inline bool silence_recurs(const struct silence *silence)
@@ -168,8 +168,8 @@ bool object_flaps(const struct core *core, const struct object *object);
 bool object_has_problem(const struct core *core, const struct object *object);
 
 /* Some problems are known only to the views: they have no object, such as "receiver pager", or
- * their object is ok, such as a paused service. The log learns of them from their notifications, and
- * accepts silences from then on. The notifier reports their end (Notification.solved). */
+ * their object is ok, such as a paused service. The log learns of them from their notifications,
+ * and accepts silences from then on. The notifier reports their end (Notification.solved). */
 bool notifications_is_view_only(const struct notifications *notifications, const struct core *core,
                                 const char *name);
 

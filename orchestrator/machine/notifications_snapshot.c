@@ -131,8 +131,8 @@ static bool read_silence(const Ephor__Silence *from, struct silence *to)
                            .from_wall_ms = from->from_wall_ms,
                            .until_wall_ms = from->until_wall_ms,
                            .until_at_ms = from->until_at_ms,
-.since_at_ms = from->since_at_ms,
-.is_view_only = from->view_only};
+                           .since_at_ms = from->since_at_ms,
+                           .is_view_only = from->view_only};
     return (unsigned)from->kind <= EPHOR__SILENCE_KIND__DOWNTIME && from->object[0] != '\0' &&
            text_copy(to->object, sizeof(to->object), from->object) &&
            recurrence_set(&to->recurrence, from->hours, from->zone, from->zone_rules) &&
@@ -150,9 +150,9 @@ static bool read_problem(const Ephor__NotifiedProblem *from, struct notified_pro
                                     .last_wall_ms = from->last_wall_ms,
                                     .since_wall_ms = from->since_wall_ms,
                                     .is_consequence = from->consequence,
-.news_ms = from->news_ms,
-.impact = (enum impact)from->impact,
-.is_view_only = from->view_only};
+                                    .news_ms = from->news_ms,
+                                    .impact = (enum impact)from->impact,
+                                    .is_view_only = from->view_only};
     return from->impact <= IMPACT_OUTAGE && text_copy(to->name, sizeof(to->name), from->name) &&
            text_copy(to->text, sizeof(to->text), from->text) &&
            from->state != EPHOR__STATE__STATE_OK && (unsigned)from->state <= STATE_UNKNOWN &&
@@ -187,7 +187,8 @@ static bool read_receiver(const Ephor__NotifiedReceiver *from, struct notified_r
 
 static bool restore(struct notifications *notifications, const Ephor__Snapshot *snapshot)
 {
-    if (snapshot->n_silences > DOWNTIMES_MAX + ACKNOWLEDGEMENTS_MAX || snapshot->n_told > TOLD_RECEIVERS_MAX)
+    if (snapshot->n_silences > DOWNTIMES_MAX + ACKNOWLEDGEMENTS_MAX ||
+        snapshot->n_told > TOLD_RECEIVERS_MAX)
         return false;
     notifications->silences = room_for(snapshot->n_silences, sizeof(notifications->silences[0]));
     notifications->receivers = room_for(snapshot->n_told, sizeof(notifications->receivers[0]));

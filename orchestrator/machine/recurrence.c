@@ -72,8 +72,7 @@ bool recurrence_set(struct recurrence *r, const char *hours, const char *zone, c
 static struct occurrence on_day(const struct pattern *p, const struct zone *zone, int64_t day)
 {
     int64_t from_s = day * DAY_S + 60 * (int64_t)p->hours.from_minute;
-    int64_t until_s =
-        (day + p->days) * DAY_S + 60 * (int64_t)p->hours.to_minute;
+    int64_t until_s = (day + p->days) * DAY_S + 60 * (int64_t)p->hours.to_minute;
     int64_t begin_s = zone_to_wall(zone, from_s);
     int64_t skipped_s = begin_s + zone_at(zone, begin_s)->offset_s - from_s;
     return (struct occurrence){1000 * begin_s, 1000 * zone_to_wall(zone, until_s + skipped_s)};

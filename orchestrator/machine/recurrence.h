@@ -1,5 +1,6 @@
-/* The hours of each week or month in which a downtime applies. All controllers have to compute the same
- * moments, whatever their time zones and tz databases, so the rules of the zone are in the log. */
+/* The hours of each week or month in which a downtime applies. All controllers have to compute the
+ * same moments, whatever their time zones and tz databases, so the rules of the zone are in the
+ * log. */
 #ifndef MACHINE_RECURRENCE_H
 #define MACHINE_RECURRENCE_H
 
@@ -19,9 +20,9 @@ struct recurrence {
     struct occurrence cached; /* the answer from cached_ms to its end; not in snapshots */
 };
 
-/* Hours are those of hours.h, or a span such as "fri 18:00-mon 06:00". An ordinal, as in "second tue"
- * or "last sun 02:00-04:00", limits them to that day of each month. Returns the first version of the
- * rules that understands them, or 0 if they are invalid. */
+/* Hours are those of hours.h, or a span such as "fri 18:00-mon 06:00". An ordinal, as in "second
+ * tue" or "last sun 02:00-04:00", limits them to that day of each month. Returns the first version
+ * of the rules that understands them, or 0 if they are invalid. */
 uint32_t recurrence_rules(const char *hours);
 
 /* Returns false if a text is invalid. Empty hours are valid. */

@@ -135,7 +135,8 @@ static void commit(void)
 static void deliver(struct inbox *inbox)
 {
     if (inbox->delivery != 0)
-        delivered(notifier, inbox->delivery, inbox->is_broken ? ERR_REFUSED : ERR_OK, false, "refused");
+        delivered(notifier, inbox->delivery, inbox->is_broken ? ERR_REFUSED : ERR_OK, false,
+                  "refused");
     inbox->delivery = 0;
 }
 

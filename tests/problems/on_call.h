@@ -16,7 +16,7 @@ enum { WEB_ON_N1, WEB_ON_N2, BATCH_ON_N2, BATCH_ON_N3, PING_OF_N1, ADDRESS };
 enum { AFTER_S = 10, NOTIFIED_S = AFTER_S + 15, ESCALATION_S = 60 };
 
 struct inbox {
-    uint32_t problems, recoveries, attempts;
+    int problems, recoveries, attempts;
     bool is_broken;
     char title[TITLE_SIZE], details[2048], link[384]; /* of the last message */
     uint64_t delivery;                                /* It is on its way, unless this is 0. */

@@ -33,19 +33,19 @@ static void fail_during_downtime(void)
 TEST(the_end_of_a_downtime_waits_for_a_new_result, .rows = 2)
 {
     fail_during_downtime();
-    ck_assert_uint_eq(pager.problems, 0);
+    ck_assert_int_eq(pager.problems, 0);
     ck_assert_uint_eq(play.feed.machine.recheck.count, 1);
     ck_assert_int_eq(play.feed.machine.recheck.checks[0], WEB_ON_N1);
     write_result(_i == 0 ? STATE_OK : STATE_CRITICAL);
     pass_seconds(2);
-    ck_assert_uint_eq(pager.problems, _i);
+    ck_assert_int_eq(pager.problems, _i);
 }
 
 TEST(a_result_that_never_comes_does_not_hide_the_problem)
 {
     fail_during_downtime();
     pass_seconds(120);
-    ck_assert_uint_eq(pager.problems, 1);
+    ck_assert_int_eq(pager.problems, 1);
 }
 
 static void begin_passive(void)
@@ -57,7 +57,7 @@ static void begin_passive(void)
 TEST(a_passive_check_is_not_awaited, .setup = begin_passive, .teardown = on_call_end)
 {
     fail_during_downtime();
-    ck_assert_uint_eq(pager.problems, 1);
+    ck_assert_int_eq(pager.problems, 1);
 }
 
 TEST(the_downtime_of_a_check_does_not_hide_what_others_find)
@@ -65,7 +65,7 @@ TEST(the_downtime_of_a_check_does_not_hide_what_others_find)
     ck_assert(plan("web/n1/http", 3600));
     report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
     pass_seconds(NOTIFIED_S);
-    ck_assert_uint_eq(pager.problems, 0);
+    ck_assert_int_eq(pager.problems, 0);
     report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
     pass_seconds(NOTIFIED_S);
     ASSERT_CONTAINS(pager.title, "[CRITICAL] web");
@@ -112,7 +112,8 @@ TEST(hours_are_read_as_people_write_them, .rows = COUNT_OF(spellings))
     for (uint32_t rules = RULES_RECURRENCE; rules <= RULES_HEALTH; rules++) {
         played_core()->rules = rules;
         play_fact(&play, FACT_OF(SILENCE_REQUEST, silence_request, &m));
-        ck_assert_int_eq(play.feed.effects->is_accepted, spellings[_i].rules != 0 && rules >= spellings[_i].rules);
+        ck_assert_int_eq(play.feed.effects->is_accepted,
+                         spellings[_i].rules != 0 && rules >= spellings[_i].rules);
     }
 }
 

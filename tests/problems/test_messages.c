@@ -18,7 +18,7 @@ TEST(page_and_message_lead_with_the_service_that_failed_first, .rows = 2)
     ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
     ck_assert_str_eq(view.problems[0].object, _i == 0 ? "web" : "batch");
     view_close(&view);
-    ck_assert_uint_eq(pager.problems, 1);
+    ck_assert_int_eq(pager.problems, 1);
     ASSERT_CONTAINS(pager.title, _i == 0 ? "] web:" : "] batch:");
     ASSERT_CONTAINS(pager.details, _i == 0 ? "web failed first of 2" : "batch failed first of 2");
 }
@@ -56,7 +56,8 @@ TEST(a_standby_that_flaps_names_the_check_the_restarts_and_the_move)
     }
     ASSERT_CONTAINS(pager.title, "no standby is ready");
     ASSERT_CONTAINS(pager.details, "web/n1/http was last");
-    ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n1 3 times; moved web from n1 to n2\n");
+    ASSERT_CONTAINS(pager.details,
+                    "What Ephor did: restarted web on n1 3 times; moved web from n1 to n2\n");
 }
 
 TEST(actions_before_a_problem_are_left_out)
@@ -69,7 +70,7 @@ TEST(actions_before_a_problem_are_left_out)
         ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2\n");
         play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
         pass_seconds(ESCALATION_S);
-        ck_assert_uint_eq(pager.recoveries, outage + 1);
+        ck_assert_int_eq(pager.recoveries, outage + 1);
         ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2\n");
     }
 }
@@ -83,13 +84,13 @@ TEST(a_repaired_receiver_is_no_problem_any_more)
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
     pass_seconds(2 * ESCALATION_S);
     ASSERT_CONTAINS(boss.title, "receiver pager: cannot be notified");
-    ck_assert_uint_le(pager.attempts, 12);
+    ck_assert_int_le(pager.attempts, 12);
     pager.is_broken = false;
     pass_seconds(2 * ESCALATION_S);
     ASSERT_CONTAINS(boss.title, "[OK] receiver pager");
     ASSERT_CONTAINS(pager.details, "it has missed messages");
-    ck_assert_uint_eq(pager.problems, 0);
-    ck_assert_uint_eq(pager.recoveries, 1);
+    ck_assert_int_eq(pager.problems, 0);
+    ck_assert_int_eq(pager.recoveries, 1);
 }
 
 SUITE(.teardown = on_call_end);

@@ -16,160 +16,161 @@ static void report_share(uint32_t check, Ephor__Cause cause)
 
 static void service_is_down(void)
 {
-report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
 }
 
 static void service_warns(void)
 {
-play_opinion(&play, WEB_ON_N1, STATE_WARNING, "slow");
+    play_opinion(&play, WEB_ON_N1, STATE_WARNING, "slow");
 }
 
 static void service_warns_and_fails(void)
 {
-service_warns();
-pass_seconds(NOTIFIED_S);
-report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
+    service_warns();
+    pass_seconds(NOTIFIED_S);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
 }
 
 static void service_is_unknown(void)
 {
-play_opinion(&play, WEB_ON_N1, STATE_UNKNOWN, "wrong password");
+    play_opinion(&play, WEB_ON_N1, STATE_UNKNOWN, "wrong password");
 }
 
 static void service_flaps(void)
 {
-for (int i = 0; i < FLAPS_MAX; i++)
-budget_spend(&core_change_member(played_core(), core_member(played_core(), 0))->falls, played_core()->at_ms);
+    for (int i = 0; i < FLAPS_MAX; i++)
+        budget_spend(&core_change_member(played_core(), core_member(played_core(), 0))->falls,
+                     played_core()->at_ms);
 }
 
 static void certificate_expires(void)
 {
-report_expiry(WEB_ON_N1);
-report_expiry(WEB_ON_N2);
+    report_expiry(WEB_ON_N1);
+    report_expiry(WEB_ON_N2);
 }
 
 static void requests_fail_at_times(void)
 {
-report_share(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
+    report_share(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
 }
 
 static void changed_check_fails(void)
 {
-core_check(played_core(), WEB_ON_N1)->probation = PROBATION_OPEN;
-service_is_down();
+    core_check(played_core(), WEB_ON_N1)->probation = PROBATION_OPEN;
+    service_is_down();
 }
 
 static void standby_is_down(void)
 {
-report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+    report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
 }
 
 static void standby_warns(void)
 {
-play_opinion(&play, WEB_ON_N2, STATE_WARNING, "slow");
+    play_opinion(&play, WEB_ON_N2, STATE_WARNING, "slow");
 }
 
 static void standby_is_unready(void)
 {
-play_ready(&play, "web", "n2", "no such interface");
+    play_ready(&play, "web", "n2", "no such interface");
 }
 
 static void address_is_foreign(void)
 {
-core_vip(played_core(), 0)->phase = VIP_FREE;
-core_vip(played_core(), 0)->is_foreign = true;
+    core_vip(played_core(), 0)->phase = VIP_FREE;
+    core_vip(played_core(), 0)->is_foreign = true;
 }
 
 static void address_fails(void)
 {
-report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
+    report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
 }
 
 static void node_is_down(void)
 {
-report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_SILENT);
-report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_SILENT);
-play_reach(&play, "n1", false, "timed out");
+    report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_SILENT);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_SILENT);
+    play_reach(&play, "n1", false, "timed out");
 }
 
 static void disk_is_full(void)
 {
-core_check(played_core(), PING_OF_N1)->failover = false;
-report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_WRONG);
+    core_check(played_core(), PING_OF_N1)->failover = false;
+    report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_WRONG);
 }
 
 static void node_loses_packets(void)
 {
-report_share(PING_OF_N1, EPHOR__CAUSE__CAUSE_LOSS);
+    report_share(PING_OF_N1, EPHOR__CAUSE__CAUSE_LOSS);
 }
 
 static void login_fails(void)
 {
-play_reach(&play, "n3", false, "wrong key");
+    play_reach(&play, "n3", false, "wrong key");
 }
 
 static void controller_is_absent(void)
 {
-play_board(&play);
-play.controller = 2;
-for (uint32_t i = 0; i <= ADDRESS; i++)
-play_opinion(&play, i, STATE_OK, "fine");
+    play_board(&play);
+    play.controller = 2;
+    for (uint32_t i = 0; i <= ADDRESS; i++)
+        play_opinion(&play, i, STATE_OK, "fine");
 }
 
 static void controller_disagrees(void)
 {
-Ephor__Presence presence = EPHOR__PRESENCE__INIT;
-controller_is_absent();
-presence.controller = play.controller = 3;
-presence.there = true;
-presence.run = 1;
-play_fact(&play, FACT_OF(PRESENCE, presence, &presence));
-report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    controller_is_absent();
+    presence.controller = play.controller = 3;
+    presence.there = true;
+    presence.run = 1;
+    play_fact(&play, FACT_OF(PRESENCE, presence, &presence));
+    report_failure(ADDRESS, EPHOR__CAUSE__CAUSE_WRONG);
 }
 
 static void cluster_is_paused(void)
 {
-play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
 }
 
 static void service_is_paused(void)
 {
-play_request(&play, EPHOR__VERB__PAUSE, "web", "");
+    play_request(&play, EPHOR__VERB__PAUSE, "web", "");
 }
 
 static void fence_fails(void)
 {
-core_node(played_core(), 2)->fence = FENCE_FAILED;
+    core_node(played_core(), 2)->fence = FENCE_FAILED;
 }
 
 static void log_is_full(void)
 {
-play_state(&play, false);
+    play_state(&play, false);
 }
 
 static void own_certificate_expires(void)
 {
-play_certificates(&play, DAY_S, 100 * DAY_S, "", "");
-play.feed.term = 1;
+    play_certificates(&play, DAY_S, 100 * DAY_S, "", "");
+    play.feed.term = 1;
 }
 
 static void other_certificate_expires(void)
 {
-play_certificates(&play, 100 * DAY_S, DAY_S, "", "");
-play.feed.term = 1;
+    play_certificates(&play, 100 * DAY_S, DAY_S, "", "");
+    play.feed.term = 1;
 }
 
 static void resolver_fails(void)
 {
-controller_is_absent();
-played_core()->controllers[0].resolver = STATE_CRITICAL;
+    controller_is_absent();
+    played_core()->controllers[0].resolver = STATE_CRITICAL;
 }
 
 static void moves_are_repeated(void)
 {
-struct service_more *more = core_change_service(played_core(), core_service(played_core(), 0));
-more->stretches = 2;
-budget_spend(&more->lapses, played_core()->at_ms);
+    struct service_more *more = core_change_service(played_core(), core_service(played_core(), 0));
+    more->stretches = 2;
+    budget_spend(&more->lapses, played_core()->at_ms);
 }
 
 static const struct {
@@ -216,8 +217,8 @@ static void provoke(int row)
         is_found |= view.findings[i].kind == cases[row].kind;
     ck_assert_msg(is_found, "%s", view.headline);
     view_close(&view);
-    ck_assert_uint_gt(pager.problems, 0);
-    ck_assert_uint_eq(boss.problems, 0);
+    ck_assert_int_gt(pager.problems, 0);
+    ck_assert_int_eq(boss.problems, 0);
 }
 
 /* A repair is never notified as a problem. */
@@ -233,7 +234,7 @@ TEST(a_problem_escalates, .rows = COUNT_OF(cases))
 {
     provoke(_i);
     pass_seconds(ESCALATION_S);
-    ck_assert_uint_gt(boss.problems, 0);
+    ck_assert_int_gt(boss.problems, 0);
 }
 
 TEST(its_link_stops_the_escalation, .rows = COUNT_OF(cases))
@@ -247,7 +248,8 @@ TEST(its_link_stops_the_escalation, .rows = COUNT_OF(cases))
 TEST(a_downtime_of_its_key_stops_the_escalation, .rows = COUNT_OF(cases))
 {
     provoke(_i);
-    const struct notified_receiver *known = notifications_receiver(&play.feed.machine.notifications, "pager");
+    const struct notified_receiver *known =
+        notifications_receiver(&play.feed.machine.notifications, "pager");
     for (uint32_t i = 0; i < known->count; i++)
         ck_assert(ask_silence(EPHOR__SILENCE_KIND__DOWNTIME, known->problems[i].object, 3600000));
     pass_seconds(ESCALATION_S);
@@ -270,12 +272,13 @@ TEST(an_acknowledgement_without_an_object_ends_with_its_problem, .rows = 2)
 TEST(an_acknowledged_note_that_becomes_critical_is_news, .rows = 2)
 {
     for (int days = 20; days > 0; days -= 19) {
-        play_certificates(&play, (_i == 0 ? days : 100) * DAY_S, (_i == 0 ? 100 : days) * DAY_S, "", "");
+        play_certificates(&play, (_i == 0 ? days : 100) * DAY_S, (_i == 0 ? 100 : days) * DAY_S, "",
+                          "");
         play.feed.term = 1;
         pass_seconds(NOTIFIED_S);
         confirm_link(&pager);
     }
-    ck_assert_uint_eq(pager.problems, 2);
+    ck_assert_int_eq(pager.problems, 2);
 }
 
 TEST(an_acknowledged_pause_does_not_cover_a_later_failure)
@@ -293,7 +296,7 @@ TEST(earlier_rules_acknowledge_only_objects)
     played_core()->rules = RULES_HEALTH - 1;
     cluster_is_paused();
     pass_seconds(NOTIFIED_S);
-    ck_assert_uint_eq(pager.problems, 1);
+    ck_assert_int_eq(pager.problems, 1);
     ck_assert_str_eq(pager.link, "");
     ck_assert(!ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "ephor", 0));
 }

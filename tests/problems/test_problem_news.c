@@ -8,15 +8,16 @@ static Ephor__Check links = EPHOR__CHECK__INIT;
 static struct job *job;
 static char added_name[OBSERVATION_ITEM_SIZE];
 
-/* Each character is a port that is down, except that a digit only warns. Returns whether the checker
- * has reported the result. */
+/* Each character is a port that is down, except that a digit only warns. Returns whether the
+ * checker has reported the result. */
 static bool observe(const char *ports)
 {
     struct observation o = {.state = EPHOR__STATE__STATE_CRITICAL};
     Ephor__OpinionChange change = opinion_of(LINKS, STATE_CRITICAL, EPHOR__CAUSE__CAUSE_WRONG);
     const char *added;
     for (; *ports != '\0'; ports++)
-        observation_add_item(&o, (char[]){*ports, '\0'}, *ports <= '9' ? EPHOR__STATE__STATE_WARNING : o.state);
+        observation_add_item(&o, (char[]){*ports, '\0'},
+                             *ports <= '9' ? EPHOR__STATE__STATE_WARNING : o.state);
     if (!job_follow_items(NULL, job, &o, &added))
         return false;
     text_copy(added_name, sizeof(added_name), added == NULL ? "" : added);
@@ -31,10 +32,10 @@ static const struct {
     const char *known, *briefly, *lasting;
     bool is_news;
 } changes[] = {
-    {"a", "a", "ab", true},   {"a", "a", "b", true},    {"a", "ab", "b", true},
-    {"ab", "a", "ab", true},  {"a", "abc", "ab", true}, {MANY, MANY, MANY "H", true},
-    {"a", "a", "a", false},   {"ab", "ba", "b", false}, {"a", "ab", "a", false},
-    {"a", "a", "a1", false},  {"a", "", "a", false},    {"H" MANY, MANY, "G", false},
+    {"a", "a", "ab", true},  {"a", "a", "b", true},    {"a", "ab", "b", true},
+    {"ab", "a", "ab", true}, {"a", "abc", "ab", true}, {MANY, MANY, MANY "H", true},
+    {"a", "a", "a", false},  {"ab", "ba", "b", false}, {"a", "ab", "a", false},
+    {"a", "a", "a1", false}, {"a", "", "a", false},    {"H" MANY, MANY, "G", false},
 };
 
 TEST(a_further_item_is_news, .rows = 2 * COUNT_OF(changes))
@@ -50,10 +51,10 @@ TEST(a_further_item_is_news, .rows = 2 * COUNT_OF(changes))
     pass_seconds(2);
     observe(changes[_i / 2].lasting);
     pass_seconds(NOTIFIED_S);
-    ck_assert_uint_eq(boss.problems, 0);
+    ck_assert_int_eq(boss.problems, 0);
     pass_seconds(ESCALATION_S);
-    ck_assert_uint_eq(pager.problems, 1 + is_news);
-    ck_assert_uint_eq(boss.problems, is_news);
+    ck_assert_int_eq(pager.problems, 1 + is_news);
+    ck_assert_int_eq(boss.problems, is_news);
 }
 
 TEST(items_follow_fall_and_rise)
@@ -90,7 +91,7 @@ TEST(news_and_its_acknowledgement_survive_a_snapshot)
         confirm_link(&pager);
         restore_from_snapshot();
         pass_seconds(ESCALATION_S);
-        ck_assert_uint_eq(pager.problems, count);
+        ck_assert_int_eq(pager.problems, count);
         ck_assert_msg(boss.problems == 0, "%s", boss.title);
     }
 }
@@ -102,7 +103,7 @@ TEST(a_switch_with_a_failed_port_ceases_to_answer)
     confirm_link(&pager);
     report_failure(LINKS, EPHOR__CAUSE__CAUSE_SILENT);
     pass_seconds(NOTIFIED_S);
-    ck_assert_uint_eq(pager.problems, 2);
+    ck_assert_int_eq(pager.problems, 2);
 }
 
 /* The bits of the row choose an acknowledgement, the kind of failure, and `failover`. */
@@ -114,14 +115,15 @@ TEST(an_outage_after_a_critical_finding_is_news, .rows = 8)
     ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http warns on n1: the certificate");
     if ((_i & 1) != 0)
         confirm_link(&pager);
-    report_failure(WEB_ON_N1, (_i & 2) != 0 ? EPHOR__CAUSE__CAUSE_REFUSED : EPHOR__CAUSE__CAUSE_WRONG);
+    report_failure(WEB_ON_N1,
+                   (_i & 2) != 0 ? EPHOR__CAUSE__CAUSE_REFUSED : EPHOR__CAUSE__CAUSE_WRONG);
     pass_seconds(NOTIFIED_S);
     ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http fails on n1: it is broken");
     report_expiry(WEB_ON_N1);
     pass_seconds(ESCALATION_S);
-    ck_assert_uint_eq(pager.problems, 2);
-    ck_assert_uint_eq(pager.recoveries, decides);
-    ck_assert_uint_eq(boss.problems, (_i & 1) == 0);
+    ck_assert_int_eq(pager.problems, 2);
+    ck_assert_int_eq(pager.recoveries, decides);
+    ck_assert_int_eq(boss.problems, (_i & 1) == 0);
 }
 
 /* Earlier rules took the expiring certificate for an outage. */
@@ -143,10 +145,10 @@ TEST(the_upgrade_is_no_news, .rows = 2)
     observe("ab");
     pass_seconds(2 * ESCALATION_S);
     ck_assert_msg(pager.attempts == 1, "%s", pager.title);
-    ck_assert_uint_eq(boss.problems, _i == 0);
+    ck_assert_int_eq(boss.problems, _i == 0);
     report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_WRONG);
     pass_seconds(NOTIFIED_S);
-    ck_assert_uint_eq(pager.problems, 2);
+    ck_assert_int_eq(pager.problems, 2);
 }
 
 static void setup(void)

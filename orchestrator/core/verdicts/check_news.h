@@ -1,6 +1,6 @@
-/* A check can become worse without a change of its state: a second file system fills up, or a server
- * whose certificate expires tomorrow crashes. Notifications and acknowledgements treat that like a
- * new problem. No rule reads it. */
+/* A check can become worse without a change of its state: a second file system fills up, or a
+ * server whose certificate expires tomorrow crashes. Notifications and acknowledgements treat that
+ * like a new problem. No rule reads it. */
 #ifndef CORE_VERDICTS_CHECK_NEWS_H
 #define CORE_VERDICTS_CHECK_NEWS_H
 

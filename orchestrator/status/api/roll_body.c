@@ -113,7 +113,8 @@ static int read_start(struct roll_body *body, json_t *json, struct selection *s,
     plan->hours = body->hours;
     for (; plan->n_hours < json_array_size(hours); plan->n_hours++)
         body->hours[plan->n_hours] =
-            borrow(hours_normalize(json_string_value(json_array_get(hours, plan->n_hours)), body->hours_texts[plan->n_hours]));
+            borrow(hours_normalize(json_string_value(json_array_get(hours, plan->n_hours)),
+                                   body->hours_texts[plan->n_hours]));
     if (roll_plan_is_invalid(plan, why))
         return err_set(e, ERR_INVALID, "%s", why);
     return choose_nodes(s, nodes, except, e);

@@ -25,8 +25,8 @@ struct notice_item { /* a problem; state OK: it is over */
     enum state state;
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];
-    char brief[TEXT_SIZE]; /* It replaces the text in a title, unless it is "". */
-    char actions[LINE_SIZE]; /* what Ephor did about it; "" */
+    char brief[TEXT_SIZE];      /* It replaces the text in a title, unless it is "". */
+    char actions[LINE_SIZE];    /* what Ephor did about it; "" */
     char advice[2 * LINE_SIZE]; /* what may help; "" */
     char description[NOTE_SIZE], runbook[NOTE_SIZE];
     /* What object is about, where that is known; otherwise "" and read out of it: "web on n1". */

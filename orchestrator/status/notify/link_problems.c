@@ -10,7 +10,8 @@ static bool is_of_link(const struct view *view, const struct ticket *ticket,
     struct object object;
     if (told->incident < ticket->number >> 32 || told->incident > (ticket->number & UINT32_MAX))
         return false;
-    return (object_find(view->core, told->object, &object) && object_has_problem(view->core, &object)) ||
+    return (object_find(view->core, told->object, &object) &&
+            object_has_problem(view->core, &object)) ||
            notifications_is_view_only(&view->feed->machine.notifications, view->core, told->object);
 }
 

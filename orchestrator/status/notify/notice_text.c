@@ -194,7 +194,8 @@ static void add_notes(struct buf *out, const struct notice *notice, const struct
         has_description &= strcmp(notice->items[i].description, item->description) != 0;
         has_runbook &= strcmp(notice->items[i].runbook, item->runbook) != 0;
     }
-    if (item->actions[0] != '\0' && (item == news_of(notice) || strcmp(item->actions, news_of(notice)->actions) != 0))
+    if (item->actions[0] != '\0' &&
+        (item == news_of(notice) || strcmp(item->actions, news_of(notice)->actions) != 0))
         buf_format(out, "%sWhat Ephor did: %s\n", indent, item->actions);
     if (has_runbook)
         buf_format(out, "%sRunbook: %s\n", indent, item->runbook);
@@ -368,8 +369,8 @@ void notice_json(const struct notice *notice, uint32_t item_max, struct buf *out
     static const char *const of_all[] = {"kind",     "title",    "summary",    "state",
                                          "severity", "cluster",  "url",        "time",
                                          "key",      "incident", "controller", NULL};
-    static const char *const of_each[] = {"object",      "service", "node",   "state",
-                                          "severity",    "text",    "advice", "since",
+    static const char *const of_each[] = {"object",      "service", "node",    "state",
+                                          "severity",    "text",    "advice",  "since",
                                           "description", "runbook", "actions", NULL};
     struct jsonw w;
     jsonw_init(&w, out);

@@ -148,8 +148,8 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
         notifier_record(n, courier);
 }
 
-/* A test or a probe has arrived at a receiver that could not be told: the log learns that by a message about
- * nothing. */
+/* A test or a probe has arrived at a receiver that could not be told: the log learns that by a
+ * message about nothing. */
 static void end_trouble(struct notifier *n, const char *receiver)
 {
     const struct notified_receiver *known =
@@ -242,7 +242,7 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
     notify_message_link(&message, &n->link_key, &notice);
     notice_link(&notice);
     notice_sign(&notice, notice_hash(n, receiver->name, due->incident),
-         notice_hash(n, receiver->name, due->number));
+                notice_hash(n, receiver->name, due->number));
     announce(n, courier, notify_message_record(&message), &notice);
 }
 
@@ -262,7 +262,8 @@ static int64_t send_moves(struct notifier *n, struct courier *courier,
     told.reminder = true; /* earlier versions then write no empty list to the journal */
     text_copy(notice.past.node, sizeof(notice.past.node), n->items[0].node);
     notice_link(&notice);
-    notice_sign(&notice, notice_hash(n, receiver->name, number), notice_hash(n, receiver->name, number));
+    notice_sign(&notice, notice_hash(n, receiver->name, number),
+                notice_hash(n, receiver->name, number));
     announce(n, courier, message_copy(&told), &notice);
     return INT64_MAX;
 }
@@ -327,7 +328,8 @@ static void probe(struct notifier *n, struct courier *courier, const Ephor__Rece
     notice.item_count = notice.item_total = 1;
     *item = (struct notice_item){.since_wall_ms = now.wall_ms, .brief = "can be notified again"};
     text_format(item->object, sizeof(item->object), "receiver %s", receiver->name);
-    text_format(item->text, sizeof(item->text), "%s; it has missed messages: %s", item->brief, known->trouble);
+    text_format(item->text, sizeof(item->text), "%s; it has missed messages: %s", item->brief,
+                known->trouble);
     uint64_t key = notice_hash(n, receiver->name, known->number + 1);
     notice_sign(&notice, key, key);
     int64_t pause_ms = PAUSE_MIN_MS + courier->probe_pause_ms * 5 / 4;
@@ -419,7 +421,8 @@ static void report_cut_off(struct notifier *n, const struct view *view)
             !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
             continue;
         uint64_t key = notice_hash(n, n->feed->controller_name, n->feed->machine.index);
-        notice_sign(&notice, notice_hash(n, n->feed->controller_name, 0), notice_hash_more(key, &down, sizeof(down)));
+        notice_sign(&notice, notice_hash(n, n->feed->controller_name, 0),
+                    notice_hash_more(key, &down, sizeof(down)));
         courier->tells_end = view == NULL;
         courier->sent_down = down;
         courier->cut_off_sent_ms = now_mono_ms();

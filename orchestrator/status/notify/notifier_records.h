@@ -22,7 +22,8 @@ void notifier_record(struct notifier *n, struct courier *courier);
 bool notifier_is_recorded(struct notifier *n, struct courier *courier);
 void notifier_record_trouble(struct notifier *n, const char *receiver, const char *text);
 
-/* Ends the acknowledgements of problems whose end the log cannot see: notifications_is_view_only. */
+/* Ends the acknowledgements of problems whose end the log cannot see: notifications_is_view_only.
+ */
 void notifier_report_solved(struct notifier *n, const struct view *view,
                             const struct notify_problems *problems);
 

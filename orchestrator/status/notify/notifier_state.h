@@ -23,13 +23,13 @@ struct courier { /* what is under way to one receiver */
     int64_t until_ms;      /* of the step; monotonic */
     struct notice *notice; /* COURIER_ANNOUNCES: what will be sent */
     Ephor__Notification
-        *told;          /* to be written down once it arrived; NULL: it is no matter of the log */
-    uint32_t failures;  /* in a row */
-    bool is_probing; /* The message only finds out whether the receiver works again. */
+        *told;         /* to be written down once it arrived; NULL: it is no matter of the log */
+    uint32_t failures; /* in a row */
+    bool is_probing;   /* The message only finds out whether the receiver works again. */
     int64_t probe_ms, probe_pause_ms; /* the monotonic time of the next one; the pause before it */
-    bool knows_cut_off; /* it was told that this controller is */
-    bool tells_cut_off; /* COURIER_SENDS: that, or its end */
-    bool tells_end;     /* ... the latter */
+    bool knows_cut_off;               /* it was told that this controller is */
+    bool tells_cut_off;               /* COURIER_SENDS: that, or its end */
+    bool tells_end;                   /* ... the latter */
     uint32_t known_down, sent_down; /* services that it knows to be down meanwhile; is being sent */
     int64_t cut_off_sent_ms;        /* monotonic */
 };

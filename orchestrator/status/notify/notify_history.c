@@ -28,9 +28,11 @@ static void add_restarts(const struct view *view, int32_t member, int64_t since_
     if (count == 0)
         return;
     if (count > 1)
-        text_format(times, sizeof(times), " %s%u times", count == BUDGET_MAX ? "at least " : "", count);
+        text_format(times, sizeof(times), " %s%u times", count == BUDGET_MAX ? "at least " : "",
+                    count);
     text_format(clause, sizeof(clause), "restarted %s on %s%s",
-                service_name(core_service(view->core, m->service)), view_node_name(view, m->node), times);
+                service_name(core_service(view->core, m->service)), view_node_name(view, m->node),
+                times);
     append(text, clause);
 }
 
@@ -70,7 +72,8 @@ static void add_of_service(const struct view *view, int32_t service, int32_t nod
     for (int32_t i = s->member_first; i < end; i++)
         if (node == NONE || core_member(view->core, i)->node == node)
             add_restarts(view, i, since_wall_ms, text);
-    add_moves(&view->feed->machine.moves, service_name(s), view_node_name(view, node), since_wall_ms, text);
+    add_moves(&view->feed->machine.moves, service_name(s), view_node_name(view, node),
+              since_wall_ms, text);
 }
 
 void notify_history_actions(const struct view *view, int32_t service, int32_t node,

@@ -4,8 +4,8 @@
 
 #include "orchestrator/status/view/findings.h"
 
-/* Writes "restarted web on n1 3 times; moved web from n1 to n2", or "". For a node without a service,
- * these are the moves away from it. */
+/* Writes "restarted web on n1 3 times; moved web from n1 to n2", or "". For a node without a
+ * service, these are the moves away from it. */
 void notify_history_actions(const struct view *view, int32_t service, int32_t node,
                             int64_t since_wall_ms, char text[LINE_SIZE]);
 

@@ -67,8 +67,9 @@ static uint32_t name_consequences(const struct view *view, const struct finding 
     names[0] = '\0';
     for (uint32_t i = 0; root->consequences > 0 && i < view->problem_total; i++) {
         const struct finding *f = &view->findings[view->order[i]];
-        bool is_named = kind == FINDING_NODE ? f->link == LINK_PARENT
-                                             : finding_is_service_outage(f) && f->link != LINK_ALIKE;
+        bool is_named = kind == FINDING_NODE
+                            ? f->link == LINK_PARENT
+                            : finding_is_service_outage(f) && f->link != LINK_ALIKE;
         char name[ID_SIZE];
         if (f == root || &view->findings[f->root] != root || f->kind != kind || !is_named ||
             count++ >= NAMED_MAX)
@@ -106,7 +107,8 @@ static void add_consequences(const struct view *view, const struct problem *root
 static void write_lasting(const struct notify_message *m, const struct notify_problem *problem,
                           struct notice_item *item)
 {
-    static const char *const handled[] = {"", "acknowledged", "in downtime", "in maintenance", "tolerated"};
+    static const char *const handled[] = {"", "acknowledged", "in downtime", "in maintenance",
+                                          "tolerated"};
     const struct problem *row = row_of(m, problem), *root = row_of(m, notify_root(problem));
     if (notify_is_handled(m->receiver, problem))
         add_text(item, "(%s) ", handled[problem->quiet]);
@@ -171,8 +173,9 @@ static void add_history(const struct notify_message *m, uint32_t i, struct notic
     char first[TEXT_SIZE] = "";
     if (may_cause_actions(m->view->core, problem))
         notify_history_actions(m->view, problem->service, problem->node,
-            told != NULL && told->since_wall_ms != 0 ? told->since_wall_ms : problem->since_wall_ms,
-            item->actions);
+                               told != NULL && told->since_wall_ms != 0 ? told->since_wall_ms
+                                                                        : problem->since_wall_ms,
+                               item->actions);
     if (i == 0 && row != NULL && row->finding != NULL)
         notify_history_first(m->view, row->finding, first);
     if (first[0] != '\0')
@@ -271,7 +274,7 @@ void notify_message_link(const struct notify_message *m, const struct ticket_key
         uint64_t incident = told == NULL ? m->due->incident : told->incident;
         struct object object;
         if ((object_find(core, name, &object) && object_cannot_be_silenced(core, &object)) ||
- (core->rules < RULES_HEALTH && is_view_only(core, name)))
+            (core->rules < RULES_HEALTH && is_view_only(core, name)))
             continue;
         first = incident < first ? incident : first;
         last = incident > last ? incident : last;
@@ -297,7 +300,8 @@ static enum impact impact_of(const struct notify_message *m, const struct notify
     const struct finding *f = row_of(m, problem) == NULL ? NULL : row_of(m, problem)->finding;
     if (f == NULL || problem->state != STATE_CRITICAL)
         return IMPACT_UNRECORDED;
-    return f->is_of_check && view_check_serves(m->view->core, f->check) ? IMPACT_SERVES : IMPACT_OUTAGE;
+    return f->is_of_check && view_check_serves(m->view->core, f->check) ? IMPACT_SERVES
+                                                                        : IMPACT_OUTAGE;
 }
 
 /* Only what a message can list keeps its text, so that the entry stays small. */

@@ -80,8 +80,9 @@ static void find_reasons(const struct view *view, const struct finding *f,
     problem->news_wall_ms = view_wall_ms(view, problem->news_ms);
     problem->rests = is_seen && view_rests(view, &newest);
     /* No other service can make a certificate expire. */
-    bool is_of_certificate = f->is_of_check && (f->state == STATE_WARNING || view_check_serves(view->core, f->check)) &&
-                             survey_views(view->core, f->check).by_cause[CAUSE_CERTIFICATE] != 0;
+    bool is_of_certificate =
+        f->is_of_check && (f->state == STATE_WARNING || view_check_serves(view->core, f->check)) &&
+        survey_views(view->core, f->check).by_cause[CAUSE_CERTIFICATE] != 0;
     if (f->about.service == NONE || is_of_certificate)
         return;
     /* No result of a check will ever confirm a problem such as an expired address. */
@@ -99,8 +100,7 @@ static enum dependence dependence_of(const struct view *view, const struct findi
     if (f->cause == NONE || f->link == LINK_ALIKE)
         return DEPENDENCE_NONE;
     if (f->link == LINK_IMPLIED)
-        return f->about.member == NONE ||
-                       view_member_fails(view->core, f->about.member)
+        return f->about.member == NONE || view_member_fails(view->core, f->about.member)
                    ? DEPENDENCE_MUTE
                    : DEPENDENCE_FULL;
     if (finding_is_behind_parent(view, f))
@@ -309,7 +309,8 @@ static void date_changes(struct notify_problem *problem, const struct notify_pro
     bool is_better = state_is_worse(last->state, problem->state);
     problem->worse_wall_ms = is_worse ? now_wall_ms : is_better ? 0 : last->worse_wall_ms;
     problem->better_wall_ms = is_better ? now_wall_ms : last->better_wall_ms;
-    problem->recheck_wall_ms = is_planned(last) && !is_planned(problem) ? now_wall_ms : last->recheck_wall_ms;
+    problem->recheck_wall_ms =
+        is_planned(last) && !is_planned(problem) ? now_wall_ms : last->recheck_wall_ms;
     problem->alone_wall_ms =
         depends(last) && (!depends(problem) || notify_is_mute(last) > notify_is_mute(problem))
             ? now_wall_ms
@@ -369,8 +370,9 @@ static void add_problem(struct notify_problems *problems, const struct view *vie
     const struct silence *silence = notifications_silence_by_name(
         &view->feed->machine.notifications, from->object, view->now_wall_ms);
     problem->quiet = silence_quiet(silence);
-    problem->is_worse_than_known = problem->quiet == QUIET_ACKNOWLEDGED && from->state == STATE_CRITICAL &&
-        view_was_minor_at(view, from->object, silence);
+    problem->is_worse_than_known = problem->quiet == QUIET_ACKNOWLEDGED &&
+                                   from->state == STATE_CRITICAL &&
+                                   view_was_minor_at(view, from->object, silence);
 }
 
 static uint32_t count_told(const struct notifications *notifications)

@@ -21,7 +21,8 @@ static bool *find_passive_checks(const struct view *view)
     struct part_walk checks = part_walk(&policy, POLICY_CHECKS);
     struct policy_part check;
     bool *is_passive = calloc(view->core->shape.checks + 1, sizeof(bool));
-    for (uint32_t i = 0; is_passive != NULL && i < view->core->shape.checks && part_next(&checks, &check); i++)
+    for (uint32_t i = 0;
+         is_passive != NULL && i < view->core->shape.checks && part_next(&checks, &check); i++)
         is_passive[i] = check.kind == EPHOR__CHECK_KIND__PASSIVE;
     return is_passive;
 }
@@ -31,7 +32,8 @@ static void exempt_passive(struct notify_problems *problems, const struct view *
 {
     bool *is_passive = NULL;
     for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
-        int32_t check = p->recheck_wall_ms == view->now_wall_ms ? notify_check_to_repeat(view, p) : NONE;
+        int32_t check =
+            p->recheck_wall_ms == view->now_wall_ms ? notify_check_to_repeat(view, p) : NONE;
         if (check != NONE && is_passive == NULL)
             is_passive = find_passive_checks(view);
         if (check != NONE && is_passive != NULL && is_passive[check])
@@ -46,14 +48,16 @@ static bool awaits_result(const struct view *view, const struct notify_problem *
 {
     enum { ELSEWHERE_MS = 10000, AWAITED_MS = 120000 };
     int64_t age_ms = view->now_wall_ms - problem->recheck_wall_ms;
-    int32_t check = age_ms < 0 || age_ms >= AWAITED_MS ? NONE : notify_check_to_repeat(view, problem);
+    int32_t check =
+        age_ms < 0 || age_ms >= AWAITED_MS ? NONE : notify_check_to_repeat(view, problem);
     struct observed result;
     if (check == NONE)
         return false;
     if (!view_result(view, check, &result))
         return age_ms < ELSEWHERE_MS;
     return result.started_wall_ms < problem->recheck_wall_ms ||
-           state_is_worse((enum state)core_check(view->core, check)->verdict, (enum state)result.state);
+           state_is_worse((enum state)core_check(view->core, check)->verdict,
+                          (enum state)result.state);
 }
 
 void notify_mark_unconfirmed(struct notify_problems *problems, const struct view *view)

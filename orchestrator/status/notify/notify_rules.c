@@ -14,7 +14,7 @@ enum {
     CLOCKS_DIFFER_MS = 60000, /* of controllers that led one after the other */
     ALONE_MS = 30000,         /* checks notice a repair one after the other */
     UNKNOWN_MS = 300000,      /* what was critical may still be, while there are no results */
-    POLL_MS = 1000, /* A result that confirms a problem adds nothing to the log. */
+    POLL_MS = 1000,           /* A result that confirms a problem adds nothing to the log. */
     REREAD_MS = 3000,         /* Meanwhile a source may report that the node has left. */
 };
 
@@ -177,8 +177,8 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
 {
     *due_ms = NEVER;
     if (notify_is_handled(receiver, problem) || knows_cause(receiver, problem) ||
-        is_unasked(problem) || problem->is_unconfirmed || !is_bad_enough(receiver, problem->state) ||
-        !notify_is_selected(receiver, problem))
+        is_unasked(problem) || problem->is_unconfirmed ||
+        !is_bad_enough(receiver, problem->state) || !notify_is_selected(receiver, problem))
         return NEWS_NONE;
     if (told == NULL) {
         *due_ms = max_of(begin_ms(receiver, problem, now_ms), earliest_ms(problem, now_ms));
@@ -197,8 +197,9 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
         return NEWS_NEW;
     }
     if (problem->news_ms > told->news_ms) {
-        *due_ms = max_of(past(problem->news_wall_ms, now_ms) + receiver->after_ms,
-                         past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
+        *due_ms =
+            max_of(past(problem->news_wall_ms, now_ms) + receiver->after_ms,
+                   past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
         return NEWS_NEW;
     }
     if (receiver->repeat_ms == 0 ||
@@ -355,7 +356,8 @@ static int rank_of(const struct look *look, uint32_t i)
                             : notify_is_handled(look->receiver, problem) || notify_is_mute(problem);
 }
 
-/* The worst first, and causes before their consequences. Then the order of the status page decides, or, for what is over, its beginning. */
+/* The worst first, and causes before their consequences. Then the order of the status page decides,
+ * or, for what is over, its beginning. */
 static int by_importance(const void *a, const void *b, void *data)
 {
     const struct look *look = data;

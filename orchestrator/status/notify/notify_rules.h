@@ -39,16 +39,16 @@ enum dependence { /* is a consequence news to a receiver that hears of one of it
 };
 
 struct notify_problem {
-    char object[ID_SIZE];     /* finding_key; of several problems with one key, this is the worst */
-    enum state state;         /* OK: it is over, and somebody may not know that */
-    int64_t since_wall_ms;    /* when it began; OK: when it was over */
-    int64_t state_wall_ms;    /* when it reached its state, as far as that is dated; else 0 */
-    int64_t worse_wall_ms;    /* when it was last seen to get worse; 0: it was not */
-    int64_t better_wall_ms;   /* likewise */
-    int64_t alone_wall_ms;    /* likewise, to cease to depend on a cause */
+    char object[ID_SIZE];   /* finding_key; of several problems with one key, this is the worst */
+    enum state state;       /* OK: it is over, and somebody may not know that */
+    int64_t since_wall_ms;  /* when it began; OK: when it was over */
+    int64_t state_wall_ms;  /* when it reached its state, as far as that is dated; else 0 */
+    int64_t worse_wall_ms;  /* when it was last seen to get worse; 0: it was not */
+    int64_t better_wall_ms; /* likewise */
+    int64_t alone_wall_ms;  /* likewise, to cease to depend on a cause */
     int64_t news_ms, news_wall_ms; /* check_news_ms, by both clocks */
-    int64_t recheck_wall_ms; /* when its downtime or maintenance was seen to have ended, or 0 */
-    bool is_unconfirmed; /* Its check, or that of a cause, has not confirmed it since then. */
+    int64_t recheck_wall_ms;  /* when its downtime or maintenance was seen to have ended, or 0 */
+    bool is_unconfirmed;      /* Its check, or that of a cause, has not confirmed it since then. */
     int32_t service, node;    /* what it is about; NONE */
     enum quiet quiet;         /* why nobody is told */
     bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it began or became critical since */

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/view/findings.h"
 
 #include <string.h>
 
@@ -141,7 +142,8 @@ static void say_silences(struct page *p, const char *name, const struct object *
     for (uint32_t i = 0; i < notifications_of(p)->silence_count; i++) {
         const struct silence *silence = &notifications_of(p)->silences[i];
         if (!silence_has_expired(silence, p->view->now_wall_ms) &&
-            (silence == now || (object_exists(object) ? is_same(&silence->about, object) : strcmp(silence->object, name) == 0)))
+            (silence == now || (object_exists(object) ? is_same(&silence->about, object)
+                                                      : strcmp(silence->object, name) == 0)))
             say_silence(p, silence, name);
     }
 }
@@ -158,7 +160,8 @@ static void write_head(struct page *p, const char *name, const struct object *ob
                        const struct problem *problem)
 {
     if (problem == NULL || object_exists(object)) {
-        piece_head(p, object, problem != NULL ? problem->state : object_state(p->view->core, object), name);
+        piece_head(p, object,
+                   problem != NULL ? problem->state : object_state(p->view->core, object), name);
         return;
     }
     page_section(p, "head", "");
@@ -176,7 +179,8 @@ bool page_silence(struct page *p, const char *name)
     struct object object;
     if (!object_find(p->view->core, name, &object) && problem == NULL)
         return false;
-    bool has_problem = is_view_only || (object_exists(&object) && object_has_problem(p->view->core, &object));
+    bool has_problem =
+        is_view_only || (object_exists(&object) && object_has_problem(p->view->core, &object));
     char command[2 * ID_SIZE];
     write_head(p, name, &object, problem);
     page_section(p, "silences", "");

@@ -26,7 +26,7 @@ enum finding_kind {
     FINDING_DISSENT,  /* a check is ok, but not from all controllers */
     FINDING_REPAIRED, /* a node, member or service works again; its consequences await their checks
                        */
-    FINDING_KINDS /* Each needs a case in tests/problems/test_problem_kinds.c. */
+    FINDING_KINDS     /* Each needs a case in tests/problems/test_problem_kinds.c. */
 };
 
 enum finding_link {
@@ -42,16 +42,16 @@ struct finding {
     struct object about;
     int32_t check;         /* the failing check that it names; NONE */
     int32_t note;          /* in view.notes; NONE */
-    int64_t down_ms; /* when its service ceased to serve; NEVER_MS for any other finding */
+    int64_t down_ms;       /* when its service ceased to serve; NEVER_MS for any other finding */
     bool is_of_check;      /* that check is all that is wrong, and it is no outage of its target */
     bool is_notified_once; /* It causes no reminders. */
     /* problem_causes.c */
     int32_t cause; /* the finding that it directly results from; NONE */
     enum finding_link link;
-    int32_t root;          /* the end of that chain; itself if it has no cause */
-    uint32_t consequences; /* of a root */
+    int32_t root;           /* the end of that chain; itself if it has no cause */
+    uint32_t consequences;  /* of a root */
     uint32_t services_down; /* among those consequences */
-    bool is_recovering;    /* FINDING_REPAIRED, or a consequence of one */
+    bool is_recovering;     /* FINDING_REPAIRED, or a consequence of one */
     /* problem_handling.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
@@ -122,7 +122,9 @@ bool finding_can_be_acknowledged(const struct view *view, const struct finding *
 const char *finding_name(const struct view *view, const struct finding *finding,
                          char name[ID_SIZE]);
 
-/* Returns its identity: receivers know it under this name, and a silence of this name covers it. An old finding and an outage of the same object are two problems, and the finding stays the same one while the outage takes its row. */
+/* Returns its identity: receivers know it under this name, and a silence of this name covers it. An
+ * old finding and an outage of the same object are two problems, and the finding stays the same one
+ * while the outage takes its row. */
 const char *finding_key(const struct view *view, const struct finding *finding, char key[ID_SIZE]);
 
 /* Of a node that is down: the check that it names, or else any that gets no answer; NONE. */

@@ -50,7 +50,8 @@ static void index_findings(const struct links *l)
         if (f->kind == FINDING_REACH)
             l->reach[f->about.node] = i;
         if (f->kind == FINDING_NODE &&
-            (view_is_down(l->core, f->about.node) || health_of_node(l->core, f->about.node).serving == SERVING_NO))
+            (view_is_down(l->core, f->about.node) ||
+             health_of_node(l->core, f->about.node).serving == SERVING_NO))
             l->node[f->about.node] = i;
     }
 }
@@ -186,8 +187,7 @@ static bool may_depend(const struct core *core, const struct finding *f, int32_t
         return true;
     if (f->check == NONE)
         return s->active == NONE || s->phase != PHASE_STEADY;
-    return check_has_power(core_check(core, f->check)) &&
-           !view_check_serves(core, f->check);
+    return check_has_power(core_check(core, f->check)) && !view_check_serves(core, f->check);
 }
 
 static void link_service(const struct links *l, int32_t i)
@@ -268,9 +268,8 @@ static void link_to_service(const struct links *l, int32_t i)
     bool is_down = service != NONE && finding_is_service_outage(links_at(l, service));
     bool is_taken = f->check != NONE && core_check(l->core, f->check)->asks_holder &&
                     !view_has_no_answer(l->view, f->check);
-    if (f->about.vip != NONE
-            ? (is_down || s->phase != PHASE_STEADY) && !is_taken
-            : is_down && is_failing(l->core, f->about.member))
+    if (f->about.vip != NONE ? (is_down || s->phase != PHASE_STEADY) && !is_taken
+                             : is_down && is_failing(l->core, f->about.member))
         links_add(l, i, service, LINK_RESULT);
 }
 

@@ -10,7 +10,8 @@
 
 bool finding_can_be_acknowledged(const struct view *view, const struct finding *f)
 {
-    return f->is_view_only || (object_exists(&f->about) && object_has_problem(view->core, &f->about));
+    return f->is_view_only ||
+           (object_exists(&f->about) && object_has_problem(view->core, &f->about));
 }
 
 enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
@@ -39,9 +40,11 @@ bool view_was_minor_at(const struct view *view, const char *key, const struct si
 }
 
 /* Earlier rules took a critical finding for an outage, so the upgrade gives it a new date. */
-static bool was_outage_for(const struct view *view, const struct finding *f, const struct silence *ack)
+static bool was_outage_for(const struct view *view, const struct finding *f,
+                           const struct silence *ack)
 {
-    return ack->since_at_ms == 0 && f->check != NONE && core_check(view->core, f->check)->is_urgent &&
+    return ack->since_at_ms == 0 && f->check != NONE &&
+           core_check(view->core, f->check)->is_urgent &&
            health_of_check(view->core, f->check).serving == SERVING_YES;
 }
 
@@ -69,7 +72,8 @@ static bool is_new_since(const struct view *view, const struct finding *f,
         return known_at(view, key, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
     bool is_other = ack->about.check == NONE ? f->kind == FINDING_CHECK
                                              : f->kind != FINDING_CHECK && !f->is_of_check;
-    return (is_other || ack->is_view_only) && f->cause == NONE && known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
+    return (is_other || ack->is_view_only) && f->cause == NONE &&
+           known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
 }
 
 /* The silence of a check covers the problem that names it, whichever row shows that. */
@@ -179,7 +183,8 @@ static void judge_all(struct view *view)
     for (uint32_t i = 0; own != NULL && i < view->problem_total; i++) {
         struct finding *f = &view->findings[i];
         own[i] = find_own_ack(view, f);
-        f->is_view_only = f->check == NONE &&
+        f->is_view_only =
+            f->check == NONE &&
             notifications_is_view_only(notifications, view->core, finding_name(view, f, name));
     }
     for (int32_t i = 0; own != NULL && i < (int32_t)view->problem_total; i++) {

@@ -49,8 +49,7 @@ static bool is_older(struct symptom symptom, int64_t down_ms)
 /* An improving check no longer says why it failed. */
 static bool is_improving(const struct links *l, int32_t check)
 {
-    return check != NONE && !view_check_serves(l->core, check) &&
-           view_is_improving(l->view, check);
+    return check != NONE && !view_check_serves(l->core, check) && view_is_improving(l->view, check);
 }
 
 static bool is_silent(const struct links *l, struct symptom symptom)
@@ -157,8 +156,8 @@ int32_t links_explain_by_restart(const struct links *l, int32_t member, struct s
     struct object about = OBJECT_NONE;
     about.member = member;
     if (m->verdict != STATE_WARNING || symptom.check == NONE || symptom.since_ms >= m->since_ms ||
-        !view_check_fails(l->core, symptom.check) ||
-        !is_unconnected(l, symptom) || !awaits_check(l, symptom, m->since_ms))
+        !view_check_fails(l->core, symptom.check) || !is_unconnected(l, symptom) ||
+        !awaits_check(l, symptom, m->since_ms))
         return NONE;
     return findings_add(l->view, FINDING_REPAIRED, STATE_WARNING, about, NONE);
 }

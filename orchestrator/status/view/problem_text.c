@@ -95,9 +95,9 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
         problem_write_partial(core, check, text);
     else
         text_format_words(text, LINE_SIZE,
-                          view_check_fails(core, check) ? _("%s fails%s: %s") : view_check_serves(core, check)
-                              ? _("%s warns%s: %s")
-                              : _("%s has no result%s: %s"),
+                          view_check_fails(core, check)    ? _("%s fails%s: %s")
+                          : view_check_serves(core, check) ? _("%s warns%s: %s")
+                                                           : _("%s has no result%s: %s"),
                           core_check_name(core, core_check(core, check)), place,
                           write_output(view, check, output));
     return text;
@@ -209,8 +209,8 @@ static void append_lost_vip(const struct view *view, int32_t service, struct pro
     append(problem, text);
 }
 
-static void write_spread(const struct view *view, const struct service *s, enum rule rule, const char *why,
-                         struct problem *problem)
+static void write_spread(const struct view *view, const struct service *s, enum rule rule,
+                         const char *why, struct problem *problem)
 {
     char text[LINE_SIZE];
     int32_t working = 0;
@@ -362,7 +362,9 @@ static void describe_node(const struct view *view, const struct finding *f, stru
     view_diagnose_node(view, f->about.node, &problem->diagnosis);
     enum diagnosis_kind kind = problem->diagnosis.kind;
     bool is_down = view_is_down(view->core, f->about.node);
-    problem->is_dead_node = is_down && f->cause == NONE && (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT);
+    problem->is_dead_node =
+        is_down && f->cause == NONE &&
+        (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT);
     if (is_down && f->cause != NONE)
         set_text(problem, "is unreachable behind %s (%s)",
                  view_node_name(view, view->findings[f->cause].about.node),

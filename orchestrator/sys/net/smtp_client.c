@@ -199,8 +199,8 @@ static void note_result(struct smtp_call *call, CURLcode code)
         end(call, ERR_DENIED, call->refused_code / 100 == 4, "%s: %s", steps[RECIPIENT].refused,
             call->refused);
     else if (is_refusal)
-        end(call, call->step == SENDER ? SMTP_ERR_SENDER : ERR_DENIED, call->code / 100 == 4, "%s: %s", steps[call->step].refused,
-            call->said);
+        end(call, call->step == SENDER ? SMTP_ERR_SENDER : ERR_DENIED, call->code / 100 == 4,
+            "%s: %s", steps[call->step].refused, call->said);
     else
         end_unconnected(call, code);
 }
