@@ -113,7 +113,7 @@ SHIPPED_TESTS += $(PROTOCOL_TESTS)
 endif
 
 # Made as ephor-plugins(7) says, the example out of its text.
-EXAMPLES = tests/modules/queue.so tests/modules/newer.so
+EXAMPLES = tests/modules/queue.so tests/modules/newer.so tests/modules/licence.so
 EXAMPLE_CC = $(CC) -shared -fPIC -I$(top_srcdir)/checks
 CLEANFILES += $(EXAMPLES) tests/modules/queue.c
 tests/modules/queue.c: $(top_srcdir)/doc/ephor-plugins.7
@@ -121,5 +121,7 @@ tests/modules/queue.c: $(top_srcdir)/doc/ephor-plugins.7
 	  -e '/^\.Ed/d' -e 's/\\e/\\/g' -e p $(top_srcdir)/doc/ephor-plugins.7 >$@.tmp && mv $@.tmp $@
 tests/modules/queue.so: tests/modules/queue.c $(top_srcdir)/checks/ephor_check.h
 	$(AM_V_CC)$(EXAMPLE_CC) -o $@ tests/modules/queue.c
+tests/modules/licence.so: $(top_srcdir)/tests/modules/licence.c $(top_srcdir)/checks/ephor_check.h
+	$(AM_V_CC)$(MKDIR_P) tests/modules && $(EXAMPLE_CC) -o $@ $(top_srcdir)/tests/modules/licence.c
 tests/modules/newer.so: $(top_srcdir)/tests/modules/newer.c $(top_srcdir)/checks/ephor_check.h
 	$(AM_V_CC)$(MKDIR_P) tests/modules && $(EXAMPLE_CC) -o $@ $(top_srcdir)/tests/modules/newer.c

@@ -100,6 +100,7 @@ FAST_UNITS = \
 	test_node_login \
 	test_notifier \
 	test_notify_rules \
+	test_observations \
 	test_observer \
 	test_observer_checks \
 	test_observer_links \
@@ -371,6 +372,7 @@ test_notifier_SOURCES = tests/unit/test_notifier.c tests/ctl/stage_policy.c test
 test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
 	-Wl,--wrap=timer_set_slack
 test_notify_rules_SOURCES = tests/unit/test_notify_rules.c
+test_observations_SOURCES = tests/health/test_observations.c tests/health/test_urgent_votes.c
 test_observer_SOURCES = tests/unit/test_observer.c
 test_observer_CFLAGS = $(WITH_LITERALS)
 test_observer_checks_SOURCES = tests/unit/test_observer_checks.c

@@ -178,6 +178,8 @@ def test_chains():
         expect(WARNING, "the CA certificate ending expires in 9 days", check(ending))
         expect(CRITICAL, "the CA certificate ended has expired, on 20", check(ended))
         expect(CRITICAL, "the certificate of old has expired, on 20", check(old))
+        expect(CRITICAL, "the target serves", check(ending) + "tls_critical_days = 10;")
+        assert "the target serves" not in run(check(old) + "tls_verify = false;").stdout
         expect(OK, "certificate=300.5", check(ended) + "tls_verify = false;")
         expect(OK, "certificate=200.5", check(unused))
         expect(WARNING, "the CA certificate root expires in 200 days", check(unused) + "tls_warning_days = 250;")
@@ -269,6 +271,29 @@ def test_failing_steps():
            with_step(port, f'url = "http://127.0.0.1:{free_port()}/";'))
     expect(CRITICAL, "step 1: this is not HTTP", with_step(serve_bytes(bytes(range(256))), 'url = "SITE/";'))
     expect(CRITICAL, "within 300ms", with_step(port, 'url = "SITE/slow";', "/slow") + 'timeout = "300ms";')
+
+
+def test_steps_on_other_servers():
+    port, other = serve(), f"http://127.0.0.1:{serve()}"
+    expect(CRITICAL, "connection refused", with_step(free_port(), f'url = "{other}/status?503";'))
+    expect(UNKNOWN, "on another server", with_step(serve_bytes(b""), f'url = "{other}/status?503";'))
+    for state, target in ((UNKNOWN, other), (CRITICAL, ""), (CRITICAL, f"http://shop.example:{port}")):
+        path, vhost = f"/to?{target}/status?503", f'vhost = "shop.example:{port}";'
+        expect(state, "HTTP 503", with_step(port, f'url = "SITE{path}"; redirects = 1;') + vhost)
+        expect(state, "HTTP 503", with_step(port, 'url = "SITE/";', path) + vhost + "redirects = 1;")
+
+
+def test_steps_back_to_the_login():
+    port = serve()
+    for state, after_login, path in (
+            (UNKNOWN, "/login?failed", "/account"), (UNKNOWN, "/", "/to?/login"), (CRITICAL, "/account", "/account"),
+            (CRITICAL, "/", "/to?/error"), (CRITICAL, "/login", "/status?500")):
+        steps = 'url = "SITE/login"; }, { headers = [ "X-Key: {{secret}}" ];' + f'url = "SITE/to?{after_login}";'
+        expect(state, "HTTP", with_step(port, steps, path) + 'secret_file = "right"; body = "Log out";')
+
+
+def test_slow():
+    expect(WARNING, "more than 100ms", f'type = "http"; url = "http://127.0.0.1:{serve()}/slow"; slow = "100ms";')
 
 
 def test_mistakes_in_steps():

@@ -205,4 +205,17 @@ TEST(only_the_daemon_can)
     ASSERT_OBSERVED(look(0), UNKNOWN, "unsupported", "only a running ephord");
 }
 
+TEST(an_expiring_certificate_is_no_difference, .rows = 2)
+{
+    struct result result = result_of("the certificate expires in 2 days\nv1\nwarning below", "");
+    result.state = _i == 0 ? EPHOR__STATE__STATE_WARNING : EPHOR__STATE__STATE_CRITICAL;
+    result.serves = _i == 1;
+    text_copy(result.reason, sizeof(result.reason), "certificate");
+    compare("output", "");
+    results_write(results, 0, &result);
+    say(1, "v1");
+    say(2, "v1");
+    ASSERT_OBSERVED(look(0), OK, "", "3 of 3 members have 'v1'");
+}
+
 SUITE(.setup = set_up, .teardown = tear_down);

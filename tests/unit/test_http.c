@@ -398,9 +398,9 @@ TEST(a_kept_connection_is_replaced)
     ck_assert_int_gt(asked, 2);
 }
 
-TEST(connections_are_reused_only_on_request)
+TEST(connections_are_reused_only_on_request, .rows = 2)
 {
-    Ephor__Check check = check_of("http", port, "/");
+    Ephor__Check check = check_of("http", port, _i == 0 ? "/" : "/big");
     for (int round = 0; round < 3; round++) { /* in the last there is a connection to be had */
         check.keepalive = round == 1;
         ck_assert_int_eq(observe(&t, &check)->state, EPHOR__STATE__STATE_OK);

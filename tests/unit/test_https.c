@@ -143,6 +143,7 @@ TEST(certificate_age)
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
     check.tls_critical_days = 35;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "expires in 29 days");
+    ck_assert(o->serves && o->item_count == 1 && strstr(o->items[0].name, "certificate") != NULL);
     check = check_of("https", strange_tls_port, "/");
     check.tls_verify = false; /* age is looked at even so */
     check.tls_warning_days = 14;
@@ -173,6 +174,26 @@ TEST(a_kept_connection_has_a_certificate)
         ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 29 days");
         ck_assert_int_eq(perfdata_value(&t.seen.o, "time_connect") == 0, round > 0);
     }
+}
+
+TEST(a_failure_on_a_kept_connection_is_repeated_on_a_new_one, .rows = 4)
+{
+    char json[] = "json=connection", http2[] = "http2=1", *params[] = {json, http2};
+    Ephor__Check check = check_of("https", tls_port, "/stale");
+    size_t size = strlen(url);
+    check.keepalive = true;
+    check.timeout_ms = 500;
+    check.slow_ms = 200;
+    check.params = params;
+    check.n_params = 1 + (size_t)_i % 2;
+    double first = perfdata_value(observe(&t, &check), "value");
+    snprintf(url + size, sizeof(url) - size, "?%s=%.0f", _i < 2 ? "old" : "mute", first);
+    for (int round = 0; round < 3; round++) {
+        ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+        ck_assert_double_eq(perfdata_value(&t.seen.o, "value"), first + 1);
+    }
+    check.http_status_min = check.http_status_max = 204;
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200");
 }
 
 /* Between a check and nginx, for one connection: damages the client's goodbye, a record of 24

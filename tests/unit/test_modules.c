@@ -40,10 +40,21 @@ TEST(the_example_works)
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " length=17;100;"));
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "170\n", false), WARNING,
                     "threshold", "length is 170, wanted at most 100; 170 are waiting");
+    ck_assert_str_eq(t.seen.o.items[0].name, "length");
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "what?\n", false), CRITICAL,
                     "wrong", "tells no length");
+    ck_assert(!t.seen.o.serves);
     ASSERT_OBSERVED(observe_said(&t, &check, "LENGTH orders\n", "1", false), CRITICAL, "closed",
                     "closed");
+}
+
+TEST(a_module_may_state_that_its_target_serves)
+{
+    Ephor__Check check = check_of("licence");
+    ASSERT_OBSERVED(observe_said(&t, &check, "?\n", "1\n", false), CRITICAL, "wrong", "tomorrow");
+    ck_assert(t.seen.o.serves && t.seen.o.item_count == 1);
+    ASSERT_OBSERVED(observe_said(&t, &check, "?\n", "1", false), CRITICAL, "closed", "closed");
+    ck_assert(!t.seen.o.serves && t.seen.o.item_count == 0);
 }
 
 TEST(what_cannot_be_used_is_told)

@@ -176,6 +176,28 @@ TEST(a_report_says_all_and_a_feed_what_is_wrong)
     observer_checks_free_feed(&feed);
 }
 
+TEST(an_urgent_finding_is_reported_and_shown_as_critical)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *list[] = {&change};
+    Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
+    Ephor__Report report = EPHOR__REPORT__INIT;
+    Ephor__FeedLooks feed;
+    adopt(&looks, 5, OBSERVERS_MAX, false);
+    observer_checks_choose(&looks, 1001, NULL, 0);
+    change.state = EPHOR__STATE__STATE_WARNING;
+    change.urgent = true;
+    opinions.policy_index = 5;
+    opinions.changes = list;
+    opinions.n_changes = 1;
+    observer_checks_take(&looks, &opinions);
+    observer_checks_report(&looks, &report);
+    ck_assert(report.opinions->changes[0]->urgent);
+    observer_checks_free_report(&report);
+    observer_checks_feed(&looks, &feed);
+    ck_assert_uint_eq(feed.states[STATE_CRITICAL], 1);
+    observer_checks_free_feed(&feed);
+}
+
 TEST(a_policy_that_cannot_be_read_changes_nothing)
 {
     static const uint8_t garbage[] = {0xff, 0xff, 0xff};

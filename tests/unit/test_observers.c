@@ -27,6 +27,7 @@ static struct sent { /* to one observer */
 } sent[2];
 static size_t queued;
 static int send_error;
+static bool is_urgent; /* in what observers say */
 
 static Ephor__Fact *proposed; /* NULL: none is on its way */
 static proposal_then *then;
@@ -207,6 +208,7 @@ static void say(uint32_t id, bool full, uint64_t policy_index, uint32_t check, i
     Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
     Ephor__Report r = EPHOR__REPORT__INIT;
     c.check = check;
+    c.urgent = is_urgent;
     c.state = (Ephor__State)state;
     opinions.policy_index = policy_index;
     opinions.changes = list;
@@ -343,6 +345,25 @@ TEST(the_leader_sends_the_policy_to_who_does_not_follow)
     observers_work(q.observers);
     ck_assert_uint_eq(sent[1].policies, 1);
     ck_assert_uint_eq(sent[1].policy_index, q.machine.policy_index);
+}
+
+TEST(urgent_findings_are_proposed_again_under_new_rules)
+{
+    struct core *core = q.machine.core;
+    core->rules = RULES_HEALTH - 1;
+    lead(true);
+    link_both();
+    observers_work(q.observers);
+    is_urgent = true;
+    say(ONE, true, q.machine.policy_index, 1, STATE_WARNING);
+    say(TWO, true, q.machine.policy_index, 1, STATE_OK);
+    gathered();
+    end_proposal(ERR_OK);
+    ck_assert_ptr_null(proposed);
+    core->rules = RULES_HEALTH;
+    observers_work(q.observers);
+    end_proposal(ERR_OK);
+    ck_assert_uint_eq(core_check_more(core, core_check(core, 1))->census.urgent, 1);
 }
 
 TEST(the_leader_proposes_what_changed_once)

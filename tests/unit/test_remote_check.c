@@ -3,6 +3,7 @@
  * that.
  */
 #include "checks/agent.h"
+#include "checks/cause.h"
 #include "checks/remote_check.h"
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
@@ -392,6 +393,9 @@ TEST(without_a_session_it_is_unknown)
     node.told = REACH_TOLD_DOWN;
     text_copy(node.reported_text, sizeof(node.reported_text), "no route to it");
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "no route to it");
+    ck_assert_int_eq(cause_of(&t.seen.o), EPHOR__CAUSE__CAUSE_NONE);
+    node.silence = EPHOR__CAUSE__CAUSE_UNREACHABLE;
+    ck_assert_int_eq(cause_of(ASK("/bin/true")), EPHOR__CAUSE__CAUSE_UNREACHABLE);
     node.told = REACH_UNTOLD; /* it is being connected */
     check.timeout_ms = 100;
     ASSERT_OBSERVED(ASK("/bin/true"), UNKNOWN, "unasked", "no SSH session");

@@ -1,7 +1,7 @@
 /* The parts of SNMP checks that need no agent. tests/protocols/ has the tests with one. */
 #include "checks/kept.h"
 #include "checks/kinds/snmp/oid.h"
-#include "checks/kinds/snmp/rate.h"
+#include "checks/kinds/snmp/table.h"
 #include "tests/harness/harness.h"
 
 #include <math.h>
@@ -59,6 +59,80 @@ TEST(restarts_and_cleared_counters_cause_no_spike)
         ck_assert(isnan(add(&rate, bits, 220, 0)));
         ck_assert_double_eq(add(&rate, bits, 280, 60), 1);
     }
+}
+
+static struct {
+    int64_t seconds;
+    enum ephor_state state;
+    bool abstains;
+    max_align_t kept[64];
+} run;
+
+static const char *on_setting(const struct ephor_talk *talk, const char *name)
+{
+    (void)talk, (void)name;
+    return "";
+}
+
+static void on_measure(struct ephor_talk *talk, const char *label, double value, const char *unit,
+                       const char *warning, const char *critical)
+{
+    (void)talk, (void)label, (void)value, (void)unit, (void)warning, (void)critical;
+}
+
+static void on_end(struct ephor_talk *talk, enum ephor_state state, const char *reason, const char *text)
+{
+    (void)talk, (void)reason, (void)text;
+    run.state = state;
+}
+
+static int64_t on_now(struct ephor_talk *talk)
+{
+    (void)talk;
+    return run.seconds * 1000000;
+}
+
+static void *on_keep(struct ephor_talk *talk, const char *name, size_t size)
+{
+    (void)talk, (void)name;
+    return size <= sizeof(run.kept) ? run.kept : NULL;
+}
+
+static void on_item(struct ephor_talk *talk, const char *name, enum ephor_state state)
+{
+    (void)talk;
+    ck_assert(strcmp(name, "odd") == 0 && state == EPHOR_UNKNOWN);
+}
+
+static void on_abstain(struct ephor_talk *talk)
+{
+    (void)talk;
+    run.abstains = true;
+}
+
+/* In the fourth minute, one of two rows is cleared, its time stops, or it gets ever new names. */
+TEST(a_missing_rate_abstains_until_it_is_overdue, .rows = 3)
+{
+    static const struct ephor_talk_ops ops = {.setting = on_setting, .measure = on_measure, .end = on_end, .now_us = on_now, .keep = on_keep, .item = on_item, .abstain = on_abstain};
+    static const char *const wanted[] = {"-oo-ooooo", "-oo----uu", "-oo----oo"};
+    char found[10] = "";
+    for (uint32_t minute = 0; minute < 9; minute++) {
+        struct snmp_value value = {.type = BER_INTEGER, .count = minute + 10};
+        struct snmp_row rows[] = {{.name = "plain", .value = value, .ticks = minute * 6000},
+                                  {.name = "odd", .value = value, .ticks = minute * 6000}};
+        struct snmp_table table = {.rows = rows, .count = 2, .patterns = {.lines = ""}, .window_ticks = 6000};
+        if (minute >= 3 && _i == 0)
+            rows[1].value.count = minute;
+        if (minute >= 3 && _i == 1)
+            rows[1].ticks = 12000;
+        if (minute >= 3 && _i == 2)
+            rows[1].name[3] = (char)('0' + minute);
+        run.seconds = (int64_t)minute * 60;
+        run.abstains = false;
+        snmp_judge_table(&(struct ephor_talk){.ops = &ops}, &table);
+        found[minute] = (run.abstains ? "???-" : "owcu")[run.state];
+    }
+    ck_assert_str_eq(found, wanted[_i]);
 }
 
 TEST(kept_memory_grows_expires_and_is_limited)
