@@ -3,6 +3,7 @@
 #include "orchestrator/machine/roll_obstacles.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
@@ -322,7 +323,9 @@ static bool has_failed_check(const struct core *core, int32_t first, int64_t sin
 {
     for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
-        if (check->is_known && is_bad(check->verdict) && check->since_ms >= since_ms)
+        /* A certificate that expires soon is reported again after each restart. */
+        bool serves = health_of_check(core, i).serving == SERVING_YES;
+        if (check->is_known && is_bad(check->verdict) && !(check->is_urgent && serves) && check->since_ms >= since_ms)
             return roll_because(why, "%s is %s: %s", core_check_id(core, check),
                                 state_name((enum state)check->verdict),
                                 core_check_more(core, check)->text);

@@ -250,7 +250,7 @@ bool verdict_is_outdated(const struct core *core, int32_t number)
          i = core_check(core, i)->next) {
         const struct check *other = core_check(core, i);
         if (other->since_ms == core->at_ms &&
-            (other->verdict == STATE_CRITICAL ? check->verdict != STATE_CRITICAL
+            (check_vote(other) == STATE_CRITICAL ? check_vote(check) != STATE_CRITICAL
                                               : survey_has_bad_opinion(core, number)))
             return true;
     }
