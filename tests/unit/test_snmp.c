@@ -130,7 +130,7 @@ TEST(a_missing_rate_abstains_until_it_is_overdue, .rows = 3)
         run.seconds = (int64_t)minute * 60;
         run.abstains = false;
         snmp_judge_table(&(struct ephor_talk){.ops = &ops}, &table);
-        found[minute] = (run.abstains ? "???-" : "owcu")[run.state];
+        found[minute] = (run.abstains ? "xxx-" : "owcu")[run.state];
     }
     ck_assert_str_eq(found, wanted[_i]);
 }
