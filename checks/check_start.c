@@ -1,5 +1,6 @@
 /* Starts a check by the operations of its kind. */
 #include "checks/check_ops.h"
+#include "checks/plugin_names.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdarg.h>
@@ -52,6 +53,8 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported",
                          "this version does not support checks of kind %d", (int)check->kind);
         err = check_finish_later(run);
+    } else if (check->kind == EPHOR__CHECK_KIND__PLUGIN) {
+        err = plugin_names_start(run, check);
     } else {
         err = run->ops->start(run, check);
     }

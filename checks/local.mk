@@ -57,6 +57,7 @@ libchecks_a_SOURCES = \
 	checks/passive_order.h \
 	checks/perfdata.c checks/perfdata.h \
 	checks/plugin.c checks/plugin.h \
+	checks/plugin_names.c checks/plugin_names.h \
 	checks/plugin_output.c checks/plugin_output.h \
 	checks/range.c checks/range.h \
 	checks/resident.c checks/resident.h \

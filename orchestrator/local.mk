@@ -12,6 +12,7 @@ libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/key_watch.c \
 	orchestrator/supervisor/listeners.c \
 	orchestrator/supervisor/logins.c \
+	orchestrator/supervisor/names.c \
 	orchestrator/supervisor/offer.c \
 	orchestrator/supervisor/programs.c \
 	orchestrator/supervisor/reload.c orchestrator/supervisor/reload_socket.c \

@@ -7,6 +7,8 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -27,6 +29,52 @@ struct question_run {
     uint32_t failure_code;
 };
 
+/* ---------------------------------------------------------------- host names */
+
+/* Returns the value of the option by which fence agents address their device, or "". */
+static const char *host_of(const char *option)
+{
+    bool is_host = text_starts_with(option, "ip=") || text_starts_with(option, "ipaddr=");
+    return is_host ? strchr(option, '=') + 1 : "";
+}
+
+void fence_devices_expect_hosts(const struct actor *actor)
+{
+    struct known_names *names = loop_names(actor->loop);
+    known_names_release(names);
+    for (size_t i = 0; i < actor->policy->n_fences; i++)
+        for (size_t k = 0; k < actor->policy->fences[i]->n_options; k++)
+            known_names_expect(names, host_of(actor->policy->fences[i]->options[k]));
+}
+
+void fence_devices_renew_hosts(const struct actor *actor, const char *node)
+{
+    const Ephor__Policy *policy = actor->policy;
+    for (size_t i = 0; policy != NULL && policy->n_fences > 0 && i < policy->n_nodes; i++) {
+        const Ephor__Node *found = policy->nodes[i];
+        for (size_t f = 0; f < found->n_fences && strcmp(found->name, node) == 0; f++) {
+            const Ephor__Fence *device = policy->fences[found->fences[f]];
+            for (size_t k = 0; k < device->n_options; k++)
+                known_names_use(loop_names(actor->loop), host_of(device->options[k]), 0);
+        }
+    }
+}
+
+/* The agent gets the name as long as it resolves, because it may verify a certificate. The address
+ * of a name that was deleted may belong to another device by now, so that one is never passed. */
+static void write_option(const struct actor *actor, const char *option, struct buf *input)
+{
+    struct known_names *names = loop_names(actor->loop);
+    const char *host = host_of(option);
+    char address[NAME_ADDRESS_SIZE];
+    known_names_use(names, host, 0);
+    if (!known_names_is_missing(names, host) &&
+        known_names_substitute(names, host, NAME_FRESH_MS, address))
+        buf_format(input, "%.*s%s\n", (int)(host - option), option, address);
+    else
+        buf_format(input, "%s\n", option);
+}
+
 /* ---------------------------------------------------------------- an agent */
 
 /* Options as lines, the secret ones behind the others. False: the secret is not there. */
@@ -37,7 +85,7 @@ static bool write_options(const struct actor *actor, const struct device_order *
     const Ephor__Secret *secret = actor_find_secret(actor, device->secret);
     buf_format(input, "action=%s\n", order->action);
     for (size_t i = 0; i < device->n_options; i++)
-        buf_format(input, "%s\n", device->options[i]);
+        write_option(actor, device->options[i], input);
     if (device->secret[0] == '\0')
         return true;
     if (secret == NULL || secret->bytes.len == 0)

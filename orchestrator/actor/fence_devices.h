@@ -25,4 +25,10 @@ bool device_lacks_status(const struct exec_result *metadata);
 /* program_result.c: "exit 1: no such thing" */
 void program_result_write(char text[TEXT_SIZE], const struct exec_result *result);
 
+/* Resolves the host names of all devices of a new policy. */
+void fence_devices_expect_hosts(const struct actor *actor);
+
+/* Resolves those of a node that was just lost, since the resolver may have been lost with it. */
+void fence_devices_renew_hosts(const struct actor *actor, const char *node);
+
 #endif

@@ -3,6 +3,7 @@
 #include "orchestrator/actor/node.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/fence_devices.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
@@ -90,6 +91,8 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
         log_info("reach", "%s is reachable over SSH", node->name);
     else if (!reachable && (node->was_reachable || strcmp(node->reported_text, words) != 0))
         log_warning("reach", "%s is unreachable over SSH: %s", node->name, text);
+    if (!reachable && node->was_reachable)
+        fence_devices_renew_hosts(node->actor, node->name);
     node->told = reachable ? REACH_TOLD_UP : REACH_TOLD_DOWN;
     node->was_reachable = reachable;
     node->down_since_ms = now_ms;

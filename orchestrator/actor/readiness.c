@@ -6,6 +6,7 @@
 #include "orchestrator/actor/readiness.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/fence_devices.h"
 #include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
@@ -317,6 +318,7 @@ static void replace_policy(struct actor *actor, Ephor__Policy *few, struct share
         provider_validations_adopt(actor);
         return;
     }
+    fence_devices_expect_hosts(actor);
     actor->shared_policy = policy;
     actor->policy_bytes = policy->bytes;
     actor->service_places = policy_service_places(&policy->bytes);

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 void url_encode(struct buf *out, const char *value)
@@ -26,6 +27,23 @@ void url_join(char *url, size_t size, const char *base, const char *path)
 bool url_is_https(const char *url)
 {
     return strncasecmp(url, "https://", strlen("https://")) == 0;
+}
+
+const char *url_find_host(const char *url, char *host, size_t host_size, uint16_t *port)
+{
+    const char *at = strstr(url, "://");
+    if (at == NULL)
+        return NULL;
+    at += strlen("://");
+    const char *login_end = memrchr(at, '@', strcspn(at, "/?#"));
+    at = login_end == NULL ? at : login_end + 1;
+    size_t size = strcspn(at, ":/?#");
+    if (size == 0 || size >= host_size || *at == '[')
+        return NULL;
+    memcpy(host, at, size);
+    host[size] = '\0';
+    *port = at[size] == ':' ? (uint16_t)strtoul(at + size + 1, NULL, 10) : 0;
+    return at;
 }
 
 /* Browsers drop tabs and line ends from a URL, which may change its meaning. */

@@ -4,6 +4,8 @@
 
 #include "orchestrator/base/buf.h"
 
+#include <stdint.h>
+
 /* Appends a value for a query or a form, with percent-encoding. */
 void url_encode(struct buf *out, const char *value);
 
@@ -11,6 +13,10 @@ void url_encode(struct buf *out, const char *value);
 void url_join(char *url, size_t size, const char *base, const char *path);
 
 bool url_is_https(const char *url);
+
+/* Copies the host of a URL, and returns its place there. The port is 0 if the URL names none.
+ * Returns NULL if it has no host, or an IPv6 address. */
+const char *url_find_host(const char *url, char *host, size_t host_size, uint16_t *port);
 
 /* Returns true for https, and for http to this machine. */
 bool url_is_private(const char *url);

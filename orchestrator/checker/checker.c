@@ -9,13 +9,16 @@
 #include "checks/remote_check.h"
 #include "checks/resident.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/checker/canaries.h"
 #include "orchestrator/checker/jobs.h"
 #include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
+#include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/link.h"
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/launcher.h"
@@ -87,9 +90,27 @@ static void on_link_probed(void *data, Ephor__LinkProbed *result)
     link_send(checker->quorum, MESSAGE_OF(LINK_PROBED, link_probed, result), -1);
 }
 
+/* This covers all nodes, because any check may be assigned to this controller later. */
+static void expect_nodes(struct known_names *names, const ProtobufCBinaryData *policy)
+{
+    struct field_walk nodes = field_walk(policy);
+    struct field node, address;
+    char host[DNS_NAME_SIZE];
+    known_names_release(names);
+    while (field_find(&nodes, POLICY_NODES, &node)) {
+        struct field_walk fields = field_walk(&node.data);
+        if (field_find(&fields, NODE_ADDRESS, &address) &&
+            text_format(host, sizeof(host), "%.*s", (int)address.data.len,
+                        (const char *)address.data.data))
+            known_names_expect(names, host);
+    }
+}
+
 static void on_adopted(struct checker *checker, const Ephor__Adopted *adopted, int fd)
 {
     struct shared_bytes *policy = shared_bytes_take(&adopted->policy, fd);
+    if (policy != NULL && adopted->grafted_on == 0 && adopted->index != checker->jobs.policy_index)
+        expect_nodes(loop_names(checker->jobs.context.loop), &policy->bytes);
     int err = policy == NULL
                   ? ERR_NOMEM
                   : jobs_adopt(&checker->jobs, policy, adopted->index, adopted->assignment);

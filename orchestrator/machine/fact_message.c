@@ -314,6 +314,10 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->presence.stop_lease_ms = m->presence->stop_lease_ms;
         fact->presence.file = m->presence->file;
         fact->presence.text = m->presence->text;
+        const Ephor__ResolverState *resolver = m->presence->resolver;
+        bool has_resolver = resolver != NULL && (unsigned)resolver->state <= STATE_CRITICAL;
+        fact->presence.unresolved = has_resolver ? resolver->name : NULL;
+        fact->presence.resolver = has_resolver ? (enum state)resolver->state : STATE_OK;
     } else {
         return false;
     }

@@ -171,8 +171,10 @@ static void on_child_ready(struct child *child)
 {
     struct supervisor *s = child->supervisor;
     child->is_ready = true;
-    if (child->role == EPHOR__ROLE__QUORUM)
+    if (child->role == EPHOR__ROLE__QUORUM) {
         offer_send(s, s->conf, false, NULL);
+        names_report(s);
+    }
     if (child->role == EPHOR__ROLE__STATUS)
         for (uint32_t i = 0; i < s->child_count; i++)
             report_process_state(&s->children[i]);
@@ -182,6 +184,7 @@ static void on_child_ready(struct child *child)
 static void on_alive(struct child *child, const Ephor__Alive *alive)
 {
     child->alive_ms = now_mono_ms();
+    names_on_state(child, alive->resolver);
     if (child->errors == alive->errors && child->warnings == alive->warnings)
         return;
     child->errors = alive->errors;
@@ -215,6 +218,9 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
     else if (m->body_case == EPHOR__MESSAGE__BODY_POLICY_REPLY &&
              child->role == EPHOR__ROLE__QUORUM)
         offer_on_reply(child->supervisor, m->policy_reply);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_POLICY_CHANGED &&
+             child->role == EPHOR__ROLE__QUORUM)
+        offer_on_new_policy(child->supervisor);
     else if (m->body_case == EPHOR__MESSAGE__BODY_POLICY_APPLY &&
              child->role == EPHOR__ROLE__STATUS)
         take_apply(child->supervisor, m, fd);
@@ -289,7 +295,10 @@ static void start_child(struct child *child)
     PRE(child->control != NULL);
     child->is_ready = false;
     child->started_ms = child->alive_ms = now_mono_ms();
-    setup_send(child);
+    int names_fd = names_open_dir(child);
+    setup_send(child, names_fd);
+    if (names_fd >= 0)
+        close(names_fd);
     if (child->role == EPHOR__ROLE__CHECKER || child->role == EPHOR__ROLE__STATUS)
         send_results_table(child);
     send_listeners(child);

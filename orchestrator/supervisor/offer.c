@@ -12,6 +12,8 @@
 #include <string.h>
 
 enum { COMPARE_MS = 60000, COMPARE_SHARE = 100 }; /* a large file takes 1 % of the time at most */
+/* Operators copy the file to the other controllers just before or after they apply it. */
+enum { COMPARE_SOON_MS = 5000 };
 
 void offer_digest(const struct conf *conf, char digest[DIGEST_SIZE])
 {
@@ -95,8 +97,15 @@ void offer_compare(struct supervisor *s)
         supervisor_on_change(s);
     }
     int64_t took_ms = now_mono_ms() - begin_ms;
+    int64_t wait_ms = begin_ms < s->soon_until_ms ? COMPARE_SOON_MS : COMPARE_MS;
     s->compare_ms =
-        begin_ms + (took_ms * COMPARE_SHARE > COMPARE_MS ? took_ms * COMPARE_SHARE : COMPARE_MS);
+        begin_ms + (took_ms * COMPARE_SHARE > wait_ms ? took_ms * COMPARE_SHARE : wait_ms);
+}
+
+void offer_on_new_policy(struct supervisor *s)
+{
+    s->compare_ms = now_mono_ms();
+    s->soon_until_ms = s->compare_ms + COMPARE_MS;
 }
 
 void offer_share(struct supervisor *s, int fd)

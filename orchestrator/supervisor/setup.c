@@ -81,7 +81,7 @@ static void add_cluster(const struct cluster_files *files, struct contacts *cont
     }
 }
 
-void setup_send(struct child *child)
+void setup_send(struct child *child, int names_fd)
 {
     const struct conf_local *local = conf_local(child->supervisor->conf);
     struct supervisor *s = child->supervisor;
@@ -140,7 +140,7 @@ void setup_send(struct child *child)
         add_cluster(&s->cluster, &contacts, &setup);
         setup.cluster_trouble = (char *)(uintptr_t)s->cluster_trouble;
     }
-    link_send(child->control, MESSAGE_OF(SETUP, setup, &setup), -1);
+    link_send(child->control, MESSAGE_OF(SETUP, setup, &setup), names_fd);
     if (child->role == EPHOR__ROLE__QUORUM)
         callers_take(&s->callers, &setup);
     secrets_free(&setup);
@@ -155,12 +155,12 @@ void children_setup(struct supervisor *s)
 {
     setup_find_operators(s);
     for (uint32_t i = 0; i < s->child_count; i++)
-        setup_send(&s->children[i]);
+        setup_send(&s->children[i], -1);
 }
 
 void children_setup_role(struct supervisor *s, Ephor__Role role)
 {
     for (uint32_t i = 0; i < s->child_count; i++)
         if (s->children[i].role == role)
-            setup_send(&s->children[i]);
+            setup_send(&s->children[i], -1);
 }

@@ -33,6 +33,9 @@ struct child {
     int64_t since_wall_ms;
     int64_t back_off_ms;
     char reason[128]; /* why it ended last */
+    bool knows_resolver; /* It has reported the next two fields. */
+    Ephor__State resolver;
+    char unresolved[TEXT_SIZE];
 };
 
 struct listener {
@@ -111,6 +114,7 @@ struct supervisor {
     char cluster_reload_trouble[ERR_TEXT_SIZE]; /* why the last reload kept the cluster's files */
     struct reload_socket reload_socket;
     int64_t compare_ms;   /* when it is read next */
+    int64_t soon_until_ms; /* It is read more often until then. */
     uint64_t key_stamp;   /* of the SSH files that were read last */
     int64_t key_retry_ms; /* when they are tested again; 0: the actor has them */
     bool has_key_noted;   /* last_reload_text is about these files */
@@ -159,6 +163,11 @@ void logins_watch(struct supervisor *supervisor);
 void logins_cancel(struct supervisor *supervisor, enum login_purpose purpose);
 void logins_close(struct supervisor *supervisor);
 
+/* names.c */
+int names_open_dir(const struct child *child); /* Returns a descriptor, or -1. */
+void names_on_state(struct child *child, const Ephor__ResolverState *state);
+void names_report(struct supervisor *s); /* Sends the sum to the quorum process. */
+
 /* programs.c */
 int programs_open(struct supervisor *supervisor, struct errbuf *e);
 void programs_close(struct supervisor *supervisor);
@@ -172,6 +181,7 @@ void offer_send(struct supervisor *supervisor, const struct conf *conf, bool ask
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text);
 void offer_on_reply(struct supervisor *supervisor, const Ephor__PolicyReply *reply);
 void offer_compare(struct supervisor *supervisor); /* regularly: was the file edited since? */
+void offer_on_new_policy(struct supervisor *supervisor); /* The file may contain it already. */
 /* Updates access_trouble for a configuration that is not settled. Returns true if it changed. */
 bool offer_check_access(struct supervisor *supervisor, const struct conf *conf);
 void offer_share(struct supervisor *supervisor, int fd); /* the policy in force; taken, -1: none */
@@ -182,7 +192,7 @@ void listeners_close(struct supervisor *supervisor);
 
 /* setup.c */
 void setup_find_operators(struct supervisor *supervisor); /* once for each configuration */
-void setup_send(struct child *child);
+void setup_send(struct child *child, int names_fd); /* Only the first one has that; else -1. */
 void children_setup(struct supervisor *s); /* Sends it to all children, after a reload. */
 void children_setup_role(struct supervisor *s, Ephor__Role role);
 bool children_need_root(const struct supervisor *s, const struct conf *fresh);

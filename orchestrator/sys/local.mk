@@ -30,12 +30,14 @@ libsys_a_SOURCES = \
 	orchestrator/sys/loop/worker.c orchestrator/sys/loop/worker.h \
 	orchestrator/sys/net/address_search.c orchestrator/sys/net/address_search.h \
 	orchestrator/sys/net/client_phase.h \
+	orchestrator/sys/net/known_names.c orchestrator/sys/net/known_names.h \
 	orchestrator/sys/net/line_server.c orchestrator/sys/net/line_server.h \
 	orchestrator/sys/net/macs.c orchestrator/sys/net/macs.h \
 	orchestrator/sys/net/neighbour_packet.c orchestrator/sys/net/neighbour_packet.h \
 	orchestrator/sys/net/neighbours.c orchestrator/sys/net/neighbours.h \
 	orchestrator/sys/net/network_segment.c orchestrator/sys/net/network_segment.h \
 	orchestrator/sys/net/ping.c orchestrator/sys/net/ping.h \
+	orchestrator/sys/net/resolver.c orchestrator/sys/net/resolver.h \
 	orchestrator/sys/net/smtp_client.c orchestrator/sys/net/smtp_client.h \
 	orchestrator/sys/net/stream.c orchestrator/sys/net/stream.h \
 	orchestrator/sys/net/tcp_probe.c orchestrator/sys/net/tcp_probe.h \

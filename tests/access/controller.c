@@ -367,7 +367,7 @@ void controller_configure(const char *fmt, ...)
     supervisor.cluster.key_pem = (char *)(uintptr_t)SECRET("cluster");
     setup_find_operators(&supervisor);
     for (Ephor__Role role = EPHOR__ROLE__CHECKER; role <= EPHOR__ROLE__STATUS; role++)
-        setup_send(&(struct child){&supervisor, role, .control = &to_children[role]});
+        setup_send(&(struct child){&supervisor, role, .control = &to_children[role]}, -1);
     message_set_text(&setups[EPHOR__ROLE__STATUS]->history_dir, "");
     if (control.ops == NULL)
         start(t.conf);

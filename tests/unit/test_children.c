@@ -61,6 +61,11 @@ pid_t programs_start(const struct supervisor *supervisor, Ephor__Role role, uint
     return PID;
 }
 
+void offer_on_new_policy(struct supervisor *supervisor)
+{
+    (void)supervisor;
+}
+
 void offer_on_reply(struct supervisor *supervisor, const Ephor__PolicyReply *reply)
 {
     (void)supervisor, (void)reply;

@@ -73,6 +73,10 @@ static void visit_controller(struct visit *v, struct controller_state *c)
     visit_bool(v, &c->is_stopping);
     visit_u32(v, &c->stop_lease_ms);
     v->failed |= c->stop_lease_ms > LEASE_MAX_MS;
+    if (v->version < VERSION_HEALTH)
+        return;
+    visit_u8(v, &c->resolver, STATE_CRITICAL + 1);
+    visit_text(v, c->unresolved, sizeof(c->unresolved));
 }
 
 static void visit_head(struct visit *v, struct core *core)

@@ -110,6 +110,20 @@ static void apply_stop(const struct core *core, struct controller_state *c, cons
     c->stop_lease_ms = lease_ms;
 }
 
+static void apply_resolver(const struct core *core, struct controller_state *c, const char *name,
+                           const struct fact *f, struct effects *effects)
+{
+    if (core->rules < RULES_HEALTH || f->presence.unresolved == NULL)
+        return;
+    if (f->presence.resolver > c->resolver)
+        journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, name,
+                    "cannot resolve %s, and uses the last known addresses", f->presence.unresolved);
+    else if (f->presence.resolver == STATE_OK && c->resolver != STATE_OK)
+        journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, name, "resolves all names again");
+    c->resolver = (uint8_t)f->presence.resolver;
+    text_copy(c->unresolved, sizeof(c->unresolved), f->presence.unresolved);
+}
+
 void controllers_apply_presence(struct core *core, const struct fact *f, struct effects *effects)
 {
     char text[NAME_SIZE];
@@ -144,6 +158,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
     if (core->rules >= RULES_SAFE)
         c->fresh_ms = f->presence.fresh_ms;
     c->file = f->presence.file;
+    apply_resolver(core, c, name, f, effects);
     follow_rules(core, effects);
 }
 

@@ -29,7 +29,7 @@ enum {
     SERVICE_DEMOTE = 25,
     SERVICE_AVAILABILITY_TARGET = 110
 };
-enum { ACTION_ARGV = 1, NODE_RETIRED = 201 };
+enum { ACTION_ARGV = 1, NODE_ADDRESS = 2, NODE_RETIRED = 201 };
 
 /* A walk over the fields of any message. */
 struct field_walk {

@@ -92,6 +92,20 @@ static void report_again(struct quorum *q)
     peers_send_policy(q);
 }
 
+void presence_set_resolver(struct quorum *q, const Ephor__ResolverState *state)
+{
+    q->presence.knows_resolver = true;
+    q->presence.resolver = state->state;
+    text_copy(q->presence.unresolved, sizeof(q->presence.unresolved), state->name);
+}
+
+static bool has_resolver_news(const struct quorum *q, const struct controller_state *c)
+{
+    return q->machine.core->rules >= RULES_HEALTH && q->presence.knows_resolver &&
+           (c->resolver != q->presence.resolver ||
+            strcmp(c->unresolved, q->presence.unresolved) != 0);
+}
+
 static void report_own(struct quorum *q)
 {
     const struct controller_state *c = &q->machine.core->controllers[q->seat - 1];
@@ -99,12 +113,16 @@ static void report_own(struct quorum *q)
         policy_digest_number(history_digest_of_file(&q->machine.history, q->file_digest));
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     bool is_told = c->presence == PRESENCE_THERE && c->run == q->proposals.run &&
-                   c->rules == core_rules_max && c->file == file &&
+                   c->rules == core_rules_max && c->file == file && !has_resolver_news(q, c) &&
                    (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms) &&
                    (q->machine.core->rules < RULES_STOP_LEASE ||
                     (c->is_stopping == q->stop.has_begun && c->stop_lease_ms == q->stop.lease_ms));
     if (!c->is_member || is_told || q->presence.is_own_proposed || q->leader == 0)
         return;
+    Ephor__ResolverState resolver = EPHOR__RESOLVER_STATE__INIT;
+    resolver.state = q->presence.resolver;
+    resolver.name = q->presence.unresolved;
+    presence.resolver = has_resolver_news(q, c) ? &resolver : NULL;
     presence.controller = q->seat;
     presence.there = true;
     presence.run = q->proposals.run;

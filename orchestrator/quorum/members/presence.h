@@ -5,6 +5,7 @@
 #define QUORUM_MEMBERS_PRESENCE_H
 
 #include "orchestrator/core/limits.h"
+#include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,10 +20,15 @@ struct presence_state {
     int64_t led_until_wall_ms; /* when the previous leader was lost; 0: there has been none */
     /* Since when this leader counts on them: one that has just come is not missed yet. 0: not. */
     int64_t there_since_ms[CONTROLLERS_MAX];
+    bool knows_resolver; /* The supervisor has reported the next two fields. */
+    Ephor__State resolver;
+    char unresolved[TEXT_SIZE];
 };
 
 /* Propose what is missing. Called with each entry, each beat and each change of leader. */
 void presence_work(struct quorum *quorum);
+
+void presence_set_resolver(struct quorum *quorum, const Ephor__ResolverState *state);
 
 /* Another term: what was proposed in the last one may be lost. */
 void presence_restart(struct quorum *quorum);

@@ -1,7 +1,11 @@
 /* Decides which of the waiting messages is sent next, and keeps the secrets of the receivers. */
+#include "orchestrator/base/file.h"
+#include "orchestrator/base/secret_file.h"
+#include "orchestrator/base/url.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/mail_domain.h"
 #include "orchestrator/status/notify/parcel.h"
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdarg.h>
@@ -135,8 +139,27 @@ static Ephor__Receiver *copy_for(const Ephor__Receiver *receiver, const Ephor__R
     return NULL;
 }
 
+/* The first message to a receiver may well be that the resolver is dead. */
+static void expect_host(const struct delivery *delivery, const Ephor__Receiver *receiver)
+{
+    char host[DNS_NAME_SIZE];
+    uint16_t port;
+    struct buf url;
+    buf_init(&url, FILE_SECRET_MAX);
+    buf_text(&url, receiver->url);
+    for (size_t i = 0; i < delivery->secret_count && url.size == 0; i++)
+        if (strcmp(delivery->secrets[i].path, receiver->secret) == 0)
+            secret_file_value(delivery->secrets[i].text, "url", &url);
+    if (url_find_host(buf_string(&url), host, sizeof(host), &port) != NULL)
+        known_names_expect(loop_names(delivery->loop), host);
+    file_close(&url);
+}
+
 void delivery_adopt(struct delivery *delivery, Ephor__Receiver *const *receivers, size_t count)
 {
+    known_names_release(loop_names(delivery->loop));
+    for (size_t i = 0; i < count; i++)
+        expect_host(delivery, receivers[i]);
     for (struct parcel *p = delivery->parcels, *next; p != NULL; p = next) {
         Ephor__Receiver *fresh = NULL;
         next = p->next;

@@ -477,6 +477,8 @@ static void on_look(void *data)
 {
     struct notifier *n = data;
     int64_t now_ms = now_mono_ms();
+    if (n->feed->machine.policy != NULL) /* also when the last receiver has been removed */
+        notifier_note_refusals(n);
     if (!may_speak(n))
         return;
     match_couriers(n);
@@ -487,7 +489,6 @@ static void on_look(void *data)
             let_go(courier);
         notifier_correct(n, courier);
     }
-    notifier_note_refusals(n);
     watch_quorum(n, now_ms);
     if (leads(n, now_ms))
         find_due(n);
@@ -534,6 +535,7 @@ void notifier_try(struct notifier *n, struct http_request *http, enum handler ha
 void notifier_set_secrets(struct notifier *n, Ephor__Secret *const *secrets, size_t count)
 {
     delivery_set_secrets(n->delivery, secrets, count);
+    n->policy_index = 0; /* The receivers are adopted again, because secrets may name hosts. */
 }
 
 void notifier_set_link_key(struct notifier *n, const struct ticket_key *key)

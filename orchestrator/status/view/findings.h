@@ -73,6 +73,7 @@ struct diagnosis *view_add_note(struct view *view, enum state state, const char 
 void findings_add_own(struct view *view);         /* of this controller alone */
 void findings_add_of_observer(struct view *view); /* its links and its results */
 void findings_add_of_cluster(struct view *view);  /* controllers, receivers, pauses */
+void findings_add_of_resolver(struct view *view); /* of all controllers together */
 void findings_add_of_sources(struct view *view);  /* of discovered nodes */
 void findings_add_of_objects(struct view *view);  /* services, addresses, nodes, checks */
 

@@ -1,5 +1,6 @@
 /* Which problem results from which. The first matching rule decides:
  *
+ *   a check whose name does not resolve                       the resolver that fails
  *   any service, while there is no leader                     the missing quorum
  *   what gets no answer from a node that is down              that node
  *   the same behind parents that are all down                 the first parent
@@ -301,6 +302,7 @@ static void link_all(const struct links *l)
     int32_t count = (int32_t)l->view->problem_total;
     int32_t quorum = find_note(l->view, DIAGNOSIS_QUORUM, NULL, NONE);
     index_findings(l);
+    links_explain_by_resolver(l, find_note(l->view, DIAGNOSIS_NAME, NULL, NONE));
     for (int32_t i = 0; i < count; i++) {
         const struct finding f = *links_at(l, i);
         if (f.kind == FINDING_NOTE)

@@ -44,6 +44,9 @@ int32_t links_explain_by_parents(const struct links *l, int32_t node, struct sym
 int32_t links_explain_by_dependency(const struct links *l, int32_t service, struct symptom symptom);
 int32_t links_explain_by_restart(const struct links *l, int32_t member, struct symptom symptom);
 
+/* Links the checks whose names do not resolve to that finding, which may be NONE. */
+void links_explain_by_resolver(const struct links *l, int32_t resolver);
+
 void links_group_certificates(const struct links *l);
 
 #endif

@@ -91,6 +91,7 @@ static int find_problems(struct view *view)
         findings_add_of_observer(view);
     if (view->core != NULL) {
         findings_add_of_cluster(view);
+        findings_add_of_resolver(view);
         findings_add_of_sources(view);
         findings_add_of_objects(view);
     }

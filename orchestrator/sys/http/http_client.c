@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/mask.h"
+#include "orchestrator/base/url.h"
 #include "orchestrator/sys/http/http_names.h"
 #include "orchestrator/sys/http/http_options.h"
 #include "orchestrator/sys/http/http_phases.h"
@@ -10,6 +11,7 @@
 #include "orchestrator/sys/http/http_steps.h"
 #include "orchestrator/sys/http/http_trust.h"
 #include "orchestrator/sys/http/old_curl.h"
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
 
 #include <curl/curl.h>
@@ -22,6 +24,7 @@
 #include <sys/socket.h>
 
 enum { CONNECTIONS_KEPT = 256, SPARE_MAX = 64 };
+enum { ADDRESS_FRESH_MS = 60000 }; /* The cache of libcurl has the same limit. */
 
 struct http_client {
     CURLM *multi;
@@ -54,12 +57,18 @@ struct http_call {
     uint32_t keepalive_s;
     struct timer *deadline; /* NULL: libcurl keeps the time */
     LIST_ENTRY(http_call) link;
+    struct name_wait *wait; /* libcurl gets the call when this has ended. */
+    struct curl_slist *pins;
+    char host[DNS_NAME_SIZE];
+    uint16_t port;
+    bool follows_redirects;
 };
 
 static void call_free(struct http_call *call)
 {
     struct http_client *client = call->client;
     timer_free(call->deadline);
+    known_names_cancel(call->wait);
     http_phases_close(&call->phases);
     if (call->easy != NULL && client->spare_count < SPARE_MAX) {
         curl_easy_setopt(call->easy, CURLOPT_COOKIEFILE, NULL); /* reset loses its list */
@@ -70,6 +79,7 @@ static void call_free(struct http_call *call)
         curl_easy_cleanup(call->easy);
     }
     http_options_close(&call->options);
+    curl_slist_free_all(call->pins);
     buf_close(&call->headers);
     buf_close(&call->cookies);
     buf_close(&call->body);
@@ -421,6 +431,44 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     curl_easy_setopt(easy, CURLOPT_DEBUGDATA, call);
 }
 
+static void pin_addresses(struct http_call *call, const char *addresses)
+{
+    call->pins = http_names_pin(NULL, call->host, call->port, addresses);
+    if (call->follows_redirects) /* The usual one leads to https on the same host. */
+        call->pins = http_names_pin(call->pins, call->host, 443, addresses);
+    curl_easy_setopt(call->easy, CURLOPT_RESOLVE, call->pins);
+}
+
+static void on_addresses(void *data, const char *addresses)
+{
+    struct http_call *call = data;
+    call->wait = NULL;
+    pin_addresses(call, addresses);
+    if (curl_multi_add_handle(call->client->multi, call->easy) == CURLM_OK)
+        return;
+    report(call, CURLE_OUT_OF_MEMORY);
+    call_free(call);
+}
+
+/* A name without a known address is left to libcurl, whose timeout covers the lookup. */
+static bool begin_call(struct http_call *call, const struct http_request *request)
+{
+    struct known_names *names = loop_names(call->client->loop);
+    const char *known = NULL;
+    if (url_find_host(request->url, call->host, sizeof(call->host), &call->port) != NULL)
+        known = known_names_use(names, call->host, ADDRESS_FRESH_MS);
+    if (call->port == 0)
+        call->port = url_is_https(request->url) ? 443 : 80;
+    call->follows_redirects = request->redirects_max > 0;
+    if (known != NULL && known[0] != '\0') {
+        call->wait = known_names_wait(names, call->host, ADDRESS_FRESH_MS, on_addresses, call);
+        return call->wait != NULL;
+    }
+    if (known != NULL)
+        pin_addresses(call, known);
+    return curl_multi_add_handle(call->client->multi, call->easy) == CURLM_OK;
+}
+
 int http_start(struct http_call **call, struct http_client *client,
                const struct http_request *request, http_answer_cb *cb, void *data, struct errbuf *e)
 {
@@ -442,7 +490,7 @@ int http_start(struct http_call **call, struct http_client *client,
     http_names_use(&client->names, c->easy, request->url);
     c->phases.cas = http_trust_use(client->trust, c->easy, request);
     err = http_options_set(&c->options, c->easy, request, e);
-    if (err == ERR_OK && curl_multi_add_handle(client->multi, c->easy) != CURLM_OK)
+    if (err == ERR_OK && !begin_call(c, request))
         err = ERR_NOMEM;
     if (err != ERR_OK)
         goto fail;

@@ -1,5 +1,8 @@
 #include "orchestrator/sys/http/http_names.h"
 
+#include "orchestrator/base/text.h"
+#include "orchestrator/sys/net/known_names.h"
+
 #include <string.h>
 
 static size_t place_of(const char *url)
@@ -19,6 +22,19 @@ void http_names_use(struct http_names *names, CURL *easy, const char *url)
     curl_easy_setopt(easy, CURLOPT_SHARE, *cache);
     if (names->is_disabled)
         curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
+}
+
+struct curl_slist *http_names_pin(struct curl_slist *pins, const char *host, uint16_t port,
+                                  const char *addresses)
+{
+    const char *expires = CURL_AT_LEAST_VERSION(7, 75, 0) ? "+" : "";
+    char entry[DNS_NAME_SIZE + NAME_LIST_SIZE + 16];
+    if (addresses[0] == '\0' || strchr(addresses, '%') != NULL) /* libcurl rejects zones here. */
+        text_format(entry, sizeof(entry), "-%s:%u", host, port);
+    else
+        text_format(entry, sizeof(entry), "%s%s:%u:%s", expires, host, port, addresses);
+    struct curl_slist *longer = curl_slist_append(pins, entry);
+    return longer == NULL ? pins : longer;
 }
 
 void http_names_close(struct http_names *names)

@@ -471,3 +471,13 @@ int loop_resolve_all(struct loop *loop, const char *host, uint16_t port, resolve
 {
     return start_resolving(&(struct resolve){.loop = loop, .all_cb = cb, .data = data}, host, port);
 }
+
+struct known_names *loop_names(const struct loop *loop)
+{
+    return loop == NULL ? NULL : loop->names;
+}
+
+void loop_set_names(struct loop *loop, struct known_names *names)
+{
+    loop->names = names;
+}

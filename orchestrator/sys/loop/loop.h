@@ -88,6 +88,11 @@ typedef void resolve_all_cb(void *data, int err, const struct addrinfo *list);
 int loop_resolve_all(struct loop *loop, const char *host, uint16_t port, resolve_all_cb *cb,
                      void *data);
 
+/* The processes of ephord resolve through known_names.h instead. Other loops have NULL. */
+struct known_names;
+struct known_names *loop_names(const struct loop *loop);
+void loop_set_names(struct loop *loop, struct known_names *names);
+
 /* A literal alone, at once. Returns the size of its address; 0: it is a name. */
 socklen_t loop_parse_address(const char *host, uint16_t port, struct sockaddr_storage *address);
 

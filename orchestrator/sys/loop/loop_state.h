@@ -59,6 +59,7 @@ struct loop {
      * without a look at descriptors in between. */
     uv_idle_t soon;
     struct calls due, due_now;
+    struct known_names *names;
     uint32_t resolving; /* names */
     uint32_t threads;
 };

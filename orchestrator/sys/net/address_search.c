@@ -1,5 +1,6 @@
 #include "orchestrator/sys/net/address_search.h"
 
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/net/ping.h"
 #include "orchestrator/sys/net/tcp_probe.h"
 
@@ -30,6 +31,8 @@ struct address_search {
     void *data;
     struct timer *timer; /* to the next attempt; NULL while the name is looked up */
     enum address_search_for use;
+    struct name_wait *wait;
+    uint16_t port;
     bool is_resolving; /* that cannot be called off */
     bool is_resolved, is_freed;
     int err; /* of what never came to a resolution */
@@ -54,6 +57,7 @@ void address_search_free(struct address_search *search)
     if (search == NULL)
         return;
     end_attempts(search);
+    known_names_cancel(search->wait);
     search->is_freed = true;
     if (!search->is_resolving)
         free(search);
@@ -191,6 +195,28 @@ static void on_resolved(void *data, int err, const struct addrinfo *list)
         start_attempts(search);
 }
 
+static void on_known(void *data, const char *addresses)
+{
+    struct address_search *search = data;
+    struct sockaddr_storage parsed[ADDRESSES_MAX];
+    struct addrinfo list[ADDRESSES_MAX];
+    char text[NAME_ADDRESS_SIZE];
+    size_t count = 0;
+    while (count < ADDRESSES_MAX && name_list_next(&addresses, text)) {
+        socklen_t size = loop_parse_address(text, search->port, &parsed[count]);
+        if (size == 0)
+            continue;
+        list[count] = (struct addrinfo){.ai_family = parsed[count].ss_family,
+                                        .ai_addr = (struct sockaddr *)&parsed[count],
+                                        .ai_addrlen = size};
+        if (count > 0)
+            list[count - 1].ai_next = &list[count];
+        count++;
+    }
+    search->wait = NULL;
+    on_resolved(search, count == 0 ? ERR_NOT_FOUND : ERR_OK, count == 0 ? NULL : list);
+}
+
 static void on_timer(void *data)
 {
     struct address_search *search = data;
@@ -215,6 +241,10 @@ struct address_search *address_search_start(struct loop *loop, const char *host,
     search->candidates[0].size = loop_parse_address(host, port, &search->candidates[0].address);
     search->is_resolved = search->candidates[0].size > 0;
     search->count = search->is_resolved;
+    search->port = port;
+    search->wait = known_names_wait(loop_names(loop), host, NAME_FRESH_MS, on_known, search);
+    if (search->wait != NULL)
+        return search;
     if (!search->is_resolved)
         search->err = loop_resolve_all(loop, host, port, on_resolved, search);
     search->is_resolving = !search->is_resolved && search->err == ERR_OK;

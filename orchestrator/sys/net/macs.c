@@ -3,6 +3,7 @@
 #include "orchestrator/sys/net/macs.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
 
 #include <netinet/in.h>
@@ -146,9 +147,12 @@ static bool find_address(struct macs *macs, struct machine *machine)
 {
     static const struct ip_address none = {.is_v6 = false};
     struct ip_address literal;
-    if (neighbour_parse_address(machine->host, &literal))
+    char first[NAME_ADDRESS_SIZE];
+    const char *known = known_names_use(loop_names(macs->loop), machine->host, NAME_FRESH_MS);
+    bool has_first = known != NULL && name_list_next(&known, first);
+    if (neighbour_parse_address(has_first ? first : machine->host, &literal))
         machine->question.address = literal;
-    else
+    else if (known == NULL)
         resolve(macs, machine->host);
     return memcmp(&machine->question.address, &none, sizeof(none)) != 0;
 }

@@ -7,6 +7,8 @@
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/http/http_names.h"
+#include "orchestrator/sys/net/known_names.h"
 
 #include <curl/curl.h>
 #include <stdatomic.h>
@@ -45,7 +47,7 @@ struct smtp_call {
     atomic_bool is_dropped;
     /* Of the thread, until it has ended: */
     CURL *easy;
-    struct curl_slist *recipients;
+    struct curl_slist *recipients, *pins;
     size_t sent; /* bytes of the text */
     enum step step;
     int code; /* of the last reply to this step; 0: there is none yet */
@@ -232,6 +234,7 @@ static void set_options(struct smtp_call *call)
                 is_given(mail->domain) ? mail->domain : "");
     text_format(from, sizeof(from), "<%s>", mail->from);
     curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_RESOLVE, call->pins);
     curl_easy_setopt(easy, CURLOPT_MAIL_FROM, from);
     curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, call->recipients);
 #if LIBCURL_VERSION_NUM >= 0x080200
@@ -292,6 +295,7 @@ static void call_free(struct smtp_call *call)
         explicit_bzero((char *)(uintptr_t)call->mail.password, strlen(call->mail.password));
     curl_easy_cleanup(call->easy);
     curl_slist_free_all(call->recipients);
+    curl_slist_free_all(call->pins);
     buf_close(&call->text);
     arena_close(&call->arena);
     free(call);
@@ -372,6 +376,9 @@ struct smtp_call *smtp_start(struct loop *loop, const struct smtp_mail *mail, sm
     call->done = done;
     call->data = data;
     call->easy = curl_easy_init();
+    const char *known = known_names_use(loop_names(loop), mail->host, NAME_FRESH_MS);
+    if (known != NULL)
+        call->pins = http_names_pin(NULL, mail->host, mail->port, known);
     if (call->easy == NULL || !copy_mail(call, mail) ||
         loop_thread(loop, deliver, on_delivered, call) != ERR_OK) {
         call_free(call);

@@ -6,6 +6,7 @@
 #include "orchestrator/base/mask.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/link.h"
+#include "orchestrator/sys/net/resolver.h"
 #include "orchestrator/sys/process/memory.h"
 
 #include <signal.h>
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 enum { ALIVE_MS = 1000, STOP_MAX_MS = 8000, ALIVES_PER_TIDYING = 4 };
+enum { ALIVES_TO_KNOW_RESOLVER = 2 * NAME_TROUBLE_MS / ALIVE_MS };
 
 struct process {
     struct loop *loop;
@@ -25,6 +27,8 @@ struct process {
     const struct process_ops *ops;
     void *data;
     Ephor__Role role;
+    uint32_t instance;
+    struct resolver *resolver;
     bool is_started;
     bool is_stopping;
     int status;
@@ -61,10 +65,28 @@ void process_done(struct process *process)
     loop_stop(process->loop);
 }
 
+/* Returns false if the process has not run long enough to have noticed a failure. */
+static bool read_resolver(const struct process *process, Ephor__ResolverState *state,
+                          char name[DNS_NAME_SIZE])
+{
+    static const Ephor__State states[] = {[NAME_FOUND] = EPHOR__STATE__STATE_OK,
+                                          [NAME_MISSING] = EPHOR__STATE__STATE_WARNING,
+                                          [NAME_UNANSWERED] = EPHOR__STATE__STATE_CRITICAL};
+    if (process->resolver != NULL) {
+        state->state = states[known_names_trouble(loop_names(process->loop), name)];
+        state->name = name;
+        mask_text(name); /* It may come from a secret URL. */
+    }
+    return state->state != EPHOR__STATE__STATE_OK || process->alives >= ALIVES_TO_KNOW_RESOLVER;
+}
+
 static void on_alive(void *data)
 {
     struct process *process = data;
     Ephor__Alive alive = EPHOR__ALIVE__INIT;
+    Ephor__ResolverState resolver = EPHOR__RESOLVER_STATE__INIT;
+    char name[DNS_NAME_SIZE];
+    alive.resolver = read_resolver(process, &resolver, name) ? &resolver : NULL;
     alive.errors = log_count(LOG_LEVEL_ERROR);
     alive.warnings = log_count(LOG_LEVEL_WARNING);
     process_send(process, MESSAGE_OF(ALIVE, alive, &alive), -1);
@@ -175,6 +197,9 @@ static void on_control_message(void *data, const Ephor__Message *m, int fd)
 {
     struct process *process = data;
     bool is_running = process->is_started && !process->is_stopping;
+    if (m->body_case == EPHOR__MESSAGE__BODY_SETUP && process->resolver == NULL)
+        process->resolver = resolver_new(process->loop, fd, process->instance,
+                                         process->role == EPHOR__ROLE__CHECKER);
     if (m->body_case == EPHOR__MESSAGE__BODY_SETUP)
         setup_process(process, m->setup);
     else if (m->body_case == EPHOR__MESSAGE__BODY_STOP)
@@ -199,8 +224,7 @@ int process_run(Ephor__Role role, uint32_t instance, int control_fd, const struc
                 void *data)
 {
     static const struct link_ops control_ops = {on_control_message, on_control_close};
-    struct process process = {.ops = ops, .data = data, .role = role};
-    (void)instance;
+    struct process process = {.ops = ops, .data = data, .role = role, .instance = instance};
     signal(SIGPIPE, SIG_IGN);
     signal(SIGINT, SIG_IGN); /* Ctrl-C in a terminal reaches the whole group; the supervisor says
                                 what to do about it */
@@ -220,5 +244,6 @@ int process_run(Ephor__Role role, uint32_t instance, int control_fd, const struc
     link_free(process.control);
     process.control = NULL;
     loop_free(process.loop);
+    resolver_free(process.resolver);
     return process.status;
 }
