@@ -12,8 +12,9 @@
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
+#include <xxhash.h>
 
-enum { TELL_AGAIN_MS = 5000 };
+enum { TELL_AGAIN_MS = 5000, ALTERNATION_MS = 300000 };
 
 /* What it lacks, and what helps. */
 #define OLD_GATE                                                                       \
@@ -72,6 +73,22 @@ void node_send_status(struct actor_node *node)
     link_send(node->actor->status, MESSAGE_OF(NODE_CHANNEL, node_channel, &state), -1);
 }
 
+static uint64_t hash_reason(const char *words)
+{
+    return XXH3_64bits(words, strlen(words));
+}
+
+/* A dead host alternates between "no route to host" and a timeout, as its neighbour entry comes and
+ * goes. The previous reason is therefore news only once the reported one has ceased. */
+static bool is_old_reason(struct actor_node *node, const char *words, int64_t now_ms)
+{
+    if (strcmp(node->reported_text, words) != 0)
+        return hash_reason(words) == node->previous_reason && node->refusal[0] == '\0' &&
+               now_ms - node->reason_seen_ms < ALTERNATION_MS;
+    node->reason_seen_ms = now_ms;
+    return true;
+}
+
 /* Report it once, and again when the node was booted: what ran there does so no more. The leader
  * also reports a changed reason, other controllers only that of a refused login; but not several
  * times a second. */
@@ -83,7 +100,7 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
     text_copy_words(words, sizeof(words), text);
     if ((int)node->told == told && strcmp(node->told_boot, node->boot) == 0 &&
         ((!node->actor->is_leading && node->refusal[0] == '\0') ||
-         strcmp(node->reported_text, words) == 0 || now_ms - node->down_since_ms < TELL_AGAIN_MS)) {
+         is_old_reason(node, words, now_ms) || now_ms - node->down_since_ms < TELL_AGAIN_MS)) {
         node_send_status(node);
         return;
     }
@@ -93,6 +110,11 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
         log_warning("reach", "%s is unreachable over SSH: %s", node->name, text);
     if (!reachable && node->was_reachable)
         fence_devices_renew_hosts(node->actor, node->name);
+    if (reachable || node->was_reachable || node->refusal[0] != '\0')
+        node->previous_reason = 0;
+    else if (strcmp(node->reported_text, words) != 0)
+        node->previous_reason = hash_reason(node->reported_text);
+    node->reason_seen_ms = now_ms;
     node->told = reachable ? REACH_TOLD_UP : REACH_TOLD_DOWN;
     node->was_reachable = reachable;
     node->down_since_ms = now_ms;

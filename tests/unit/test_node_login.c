@@ -56,17 +56,43 @@ static void fail_session(int err, const char *text)
     ops->on_close(node, err, text);
 }
 
-TEST(a_refused_login_is_not_repeated_at_once)
+static void adopt_node(void)
 {
     Ephor__Node node = EPHOR__NODE__INIT, *nodes[] = {&node};
     Ephor__Policy policy = EPHOR__POLICY__INIT;
-    struct identity identity = {.key_size = 1};
+    static struct identity identity = {.key_size = 1};
     node.name = node.address = node.user = (char[]){"n1"};
     node.transport = EPHOR__TRANSPORT__SSH;
     policy.nodes = nodes;
     policy.n_nodes = 1;
     actor = (struct actor){.loop = loop_new(), .is_leading = true, .identities = &identity};
     nodes_adopt(&actor, &policy);
+}
+
+TEST(alternating_errors_of_a_dead_host_are_reported_once)
+{
+    clock_use_virtual();
+    adopt_node();
+    fail_session(ERR_UNREACHABLE, "no route");
+    for (int i = 0; i < 20; i++) {
+        clock_advance(LONG_AGO_MS);
+        fail_session(ERR_TIMEOUT, "no connection in time");
+        fail_session(ERR_UNREACHABLE, "no route");
+        ck_assert_str_eq(actor.nodes->reported_text, "no connection in time");
+    }
+    clock_advance(10LL * LONG_AGO_MS);
+    fail_session(ERR_UNREACHABLE, "no route");
+    ck_assert_str_eq(actor.nodes->reported_text, "no route");
+    fail_session(ERR_REFUSED, "refused");
+    ck_assert_str_eq(actor.nodes->reported_text, "refused");
+    nodes_close(&actor);
+    outbox_close(&actor);
+    loop_free(actor.loop);
+}
+
+TEST(a_refused_login_is_not_repeated_at_once)
+{
+    adopt_node();
     fail_session(ERR_UNREACHABLE, "no route");
     ck_assert_int_lt(retry_ms, 1000);
     fail_session(ERR_DENIED, "the key is wrong");
