@@ -78,6 +78,7 @@ FAST_UNITS = \
 	test_import_contacts \
 	test_import_nagios \
 	test_known_hosts \
+	test_known_names \
 	test_late_rejoin \
 	test_lease \
 	test_lease_guards \
@@ -332,6 +333,7 @@ test_https_SOURCES = tests/unit/test_https.c
 test_import_contacts_SOURCES = tests/unit/test_import_contacts.c $(IMPORT_NAGIOS)
 test_import_nagios_SOURCES = tests/unit/test_import_nagios.c $(IMPORT_NAGIOS)
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
+test_known_names_SOURCES = tests/names/test_known_names.c
 test_late_rejoin_SOURCES = tests/databases/test_late_rejoin.c
 test_ldap_SOURCES = tests/unit/test_ldap.c
 test_lease_SOURCES = tests/unit/test_lease.c

@@ -15,6 +15,7 @@ FUZZ_TARGETS = \
 	fuzz_login \
 	fuzz_mask \
 	fuzz_nagios \
+	fuzz_names \
 	fuzz_neighbour \
 	fuzz_notice \
 	fuzz_passive \
@@ -60,6 +61,7 @@ fuzz_locale_SOURCES = tests/fuzz/fuzz_locale.c $(FUZZ_MAIN)
 fuzz_login_SOURCES = tests/fuzz/fuzz_login.c $(FUZZ_MAIN)
 fuzz_mask_SOURCES = tests/fuzz/fuzz_mask.c $(FUZZ_MAIN)
 fuzz_nagios_SOURCES = tests/fuzz/fuzz_nagios.c $(IMPORT_NAGIOS) $(FUZZ_MAIN)
+fuzz_names_SOURCES = tests/fuzz/fuzz_names.c $(FUZZ_MAIN)
 fuzz_neighbour_SOURCES = tests/fuzz/fuzz_neighbour.c $(FUZZ_MAIN)
 fuzz_notice_SOURCES = tests/fuzz/fuzz_notice.c $(FUZZ_MAIN)
 fuzz_notice_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_SEEDS='"$(abs_top_srcdir)/etc/templates"'

@@ -98,4 +98,24 @@ TEST(an_edited_file_is_noticed_without_a_reload)
     s.has_cluster = s.cluster.is_observer = false;
 }
 
+static bool compares_after(int64_t ms)
+{
+    was_compared = false;
+    clock_ms += ms;
+    offer_compare(&s);
+    return was_compared;
+}
+
+/* Receivers would otherwise read after 30 seconds that a file which was copied is outdated. */
+TEST(the_file_is_compared_upon_a_new_policy_and_soon_after)
+{
+    edit("name = \"t\";\n");
+    ck_assert(!compares_after(10000));
+    offer_on_new_policy(&s);
+    ck_assert(compares_after(0));
+    ck_assert(compares_after(10000));
+    ck_assert(compares_after(60000));
+    ck_assert(!compares_after(10000));
+}
+
 SUITE(.setup = set_up, .teardown = tear_down);

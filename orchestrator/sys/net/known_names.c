@@ -100,13 +100,15 @@ static void free_name(struct known_name *name)
     free(name);
 }
 
+/* "localhost" and ".invalid" do not depend on a resolver (RFC 6761). */
 static bool is_host_name(const char *host)
 {
     size_t size = strlen(host);
+    const char *dot = strrchr(host, '.');
     return strspn(host, "0123456789.") < size && size < DNS_NAME_SIZE &&
            strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
                size &&
-           strcasecmp(host, "localhost") != 0;
+           strcasecmp(host, "localhost") != 0 && (dot == NULL || strcasecmp(dot, ".invalid") != 0);
 }
 
 static struct known_name *find_or_add(struct known_names *names, const char *host)
