@@ -84,6 +84,8 @@ const char *failure_of_http(char *text, size_t size, const struct http_answer *a
     if (answer->is_stranger)
         text_format(text, size, "%s: %s", answer->text,
                     stranger_words(words, answer->body, answer->body_size));
+    else if (answer->err == ERR_REFUSED && answer->port != 0)
+        text_format(text, size, "connection refused, port %u", answer->port);
     else
         text_copy(text, size, answer->err == ERR_REFUSED ? "connection refused" : answer->text);
     return text;

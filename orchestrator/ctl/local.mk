@@ -86,6 +86,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config/check_config.c \
 	orchestrator/ctl/config/try_sources.c \
 	orchestrator/ctl/config/check_run.c \
+	orchestrator/ctl/config/check_trials.c orchestrator/ctl/config/check_trials.h \
 	orchestrator/ctl/config/config.c \
 	orchestrator/ctl/config/active_policy.c \
 	orchestrator/ctl/config/config_diff.c \
@@ -173,3 +174,4 @@ TESTS += tests/ctl/test_terminal.py
 if !SANITIZE # they are about the programs of others, about memory, and start ephorctl hundreds of times
 SHIPPED_TESTS += tests/ctl/test_crowd.py tests/ctl/test_ctl.sh tests/ctl/test_plugins.py
 endif
+TESTS += tests/ctl/test_changed_checks.py

@@ -61,6 +61,7 @@
     X(PROGRAM, "program", 0, FLAG, wants_program, 0)               \
     X(FAILURES, "failures", 0, FLAG, wants_failures, 0)            \
     X(NO_FAILURES, "no-failures", 0, FLAG, skips_failures, 0)      \
+    X(SKIP_CHECKS, "skip-checks", 0, FLAG, skips_checks, 0)        \
     X(TIME_LIMIT, "time-limit", 0, SPAN, time_limit_ms, 0)         \
     X(CONFIG, "config", 0, TEXT, config, 0)                        \
     X(LOG, "log", 0, TEXT, log, 0)                                 \

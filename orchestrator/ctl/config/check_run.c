@@ -8,6 +8,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/file_kinds.h"
+#include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/http/http_client.h"
@@ -34,6 +35,7 @@ try {
     char *secret_texts[CHECK_SECRET_FILES];
     int64_t started_us;
     struct observation seen;
+    struct timer *limit; /* It cancels the run; NULL: There is none. */
     struct results *results; /* of those that are compared; else NULL */
 };
 
@@ -178,6 +180,7 @@ static void on_observation(void *data, const struct observation *o)
 {
     struct try *try = data;
     try->seen = *o;
+    timer_free(try->limit);
     loop_stop(try->context.loop);
 }
 
@@ -304,6 +307,31 @@ static int try_check(struct try *try)
     }
     print_seen(try);
     return (int)try->seen.state;
+}
+
+static void on_limit(void *data)
+{
+    check_cancel(data);
+}
+
+/* Nothing is closed, because that would wait for a resolver that hangs. */
+void check_run_and_exit(const struct conf *conf, const Ephor__Check *check, int64_t limit_ms,
+                        struct observation *seen)
+{
+    enum { GRACE_S = 5 };
+    struct try try = {.conf = conf, .check = check, .context = {.policy = conf_policy(conf)}};
+    alarm((unsigned)(limit_ms / 1000 + GRACE_S)); /* A module may block. */
+    if (become_checker(&try) != ERR_OK || !open_context(&try.context))
+        _exit(1);
+    struct check_run *run = check_start(&try.context, check, on_observation, &try);
+    try.limit = run == NULL ? NULL : timer_new(try.context.loop, on_limit, run);
+    if (try.limit == NULL)
+        _exit(1);
+    timer_start(try.limit, limit_ms, 0);
+    loop_run(try.context.loop);
+    if (strcmp(try.seen.reason, "canceled") != 0)
+        *seen = try.seen;
+    _exit(0);
 }
 
 static int run_of(const struct ctl *ctl, const struct conf *conf, const Ephor__Policy *policy)

@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/config/change_details.h"
+#include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/machine/policy/policy_diff.h"
@@ -293,6 +294,18 @@ static void remind_of_files(const struct ctl *ctl, const char *path)
     json_decref(cluster);
 }
 
+/* The results never change the exit status. Returns JSON's null if they are not wanted. */
+static json_t *try_checks(const struct ctl *ctl, const struct sides *sides)
+{
+    if (ctl->skips_checks || ctl->is_quiet)
+        return json_null();
+    struct arena arena = {.blocks = NULL};
+    json_t *checks =
+        check_trials_of_change(ctl, sides->conf, sides->policy, unpack_file(sides, &arena));
+    arena_close(&arena);
+    return checks;
+}
+
 /* Without a difference it is applied all the same: ephord reads its local settings anew. */
 static int apply(const struct ctl *ctl, const struct sides *sides)
 {
@@ -301,11 +314,13 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     if (differs && !ctl->is_json)
         compare_sides(ctl, sides, NULL);
     print_warnings(ctl, sides);
-    if (differs && try_file(ctl, sides, refusal) == TRIAL_REFUSED) {
+    uint32_t trial = differs ? try_file(ctl, sides, refusal) : 0;
+    if (trial == TRIAL_REFUSED) {
         out_error("%s", refusal);
         return CTL_REFUSED;
     }
     json_t *answer = NULL, *failures = differs ? analyse_failures(ctl, sides) : NULL;
+    json_t *checks = trial == TRIAL_PASSED ? try_checks(ctl, sides) : json_null();
     if (differs && !ctl->is_json && is_outdated(sides))
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
     int code =
@@ -314,10 +329,12 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
             : ctl_send(ctl, route_path(HANDLER_CONFIG_APPLY), make_body(ctl, sides), &answer);
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
+        json_object_set(answer, "checks", checks);
         json_object_set_new(answer, "warnings", json_of_lines(&sides->report.warnings));
         report_in_force(ctl, answer);
     }
     json_decref(failures);
+    json_decref(checks);
     if (code == CTL_OK && differs && !ctl->is_json)
         remind_of_files(ctl, sides->path);
     json_decref(answer);

@@ -1,6 +1,7 @@
 #include "orchestrator/ctl/setup/start.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/now.h"
@@ -9,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { ASK_MS = 2000, START_MS = 30000, BY_HAND_MS = 600000, TRIED_CHECKS_MAX = 20 };
+enum { ASK_MS = 2000, START_MS = 30000, BY_HAND_MS = 600000 };
 enum { USUAL_MS = 2000 /* problems of a normal start last so long */, PROBLEMS_MAX = 10 };
 
 typedef bool condition_fn(const json_t *answer);
@@ -61,30 +62,22 @@ static bool await(const struct ctl *ctl, const char *path, condition_fn *conditi
 }
 
 /* A wrong check would make Ephor restart a healthy service on every node. */
-static bool try_checks(const struct ctl *ctl, const Ephor__Policy *policy)
+static bool try_checks(const struct ctl *ctl, const struct conf *conf)
 {
-    int tried = 0, passed = 0;
-    for (size_t i = 0; i < policy->n_checks && tried < TRIED_CHECKS_MAX; i++) {
+    const Ephor__Policy *policy = conf_policy(conf);
+    struct check_trials trials = {.count = 0};
+    for (size_t i = 0; i < policy->n_checks && trials.count < TRIALS_MAX; i++) {
         const Ephor__Check *check = policy->checks[i];
-        if (!check->failover || check->scope != EPHOR__SCOPE__MEMBER ||
-            policy_is_remote_check(check))
-            continue;
-        /* In a process of its own, because a check gives up the privileges of root. */
-        const char *argv[] = {"/proc/self/exe", "check",     "run", check->id,
-                              "--config",       ctl->config, NULL};
-        int state = system_run(argv, SYSTEM_QUIET);
-        bool works = state == EPHOR__STATE__STATE_OK || state == EPHOR__STATE__STATE_WARNING;
-        printf("check %s: %s\n", check->id, works ? "ok" : "FAILS");
-        if (!works && tried == passed) /* the details of the first one */
-            system_run(argv, SYSTEM_LOUD);
-        tried++;
-        passed += works;
+        if (check->failover && check->scope == EPHOR__SCOPE__MEMBER &&
+            !policy_is_remote_check(check))
+            trials.checks[trials.count++] = check;
     }
-    if (tried > 0 && passed == 0)
+    json_decref(check_trials_run(ctl, conf, &trials, START_MS));
+    if (trials.count > 0 && trials.passed == 0)
         out_error("the service works on no node, so ephord was not started: start the service or "
                   "correct the check in %s, and repeat this command",
                   ctl->config);
-    return tried == 0 || passed > 0;
+    return trials.count == 0 || trials.passed > 0;
 }
 
 /* sd_booted(3); the unit reads the usual file only. */
@@ -153,7 +146,7 @@ int start_daemon(const struct ctl *ctl, const struct conf *conf, bool is_new, bo
 {
     bool is_running = holds(ctl, "/api/v1/cluster", NULL);
     int code = CTL_OK;
-    if (is_new && !is_running && !try_checks(ctl, conf_policy(conf)))
+    if (is_new && !is_running && !try_checks(ctl, conf))
         return CTL_FAILED;
     if (!is_running || needs_restart)
         code = has_unit(ctl) ? start_unit() : start_by_hand(ctl, is_running);

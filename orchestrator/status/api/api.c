@@ -205,7 +205,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "unready_reason", reason);
     if (replication_lag(view->core, i) != POSITION_UNKNOWN)
         jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
-    diagnose_member(view->core, i, &diagnosis);
+    view_diagnose_member(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     api_write_time(w, "since", view_state_since(view, state, (enum state)m->verdict, m->since_ms));
     jsonw_array(w, "checks");
@@ -336,7 +336,7 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
     api_write_time(w, "since",
                    view_state_since(view, state, (enum state)check->verdict, check->since_ms));
-    diagnose_check(view->core, i, &diagnosis);
+    view_diagnose_check(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     notifications_write(w, view, core_check_id(view->core, check));
     if (has_result && r.origin != 0)

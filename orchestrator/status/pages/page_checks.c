@@ -154,7 +154,7 @@ static void sights_row(struct page *p, int32_t i, bool is_observed)
                          text);
         put_text(page_cell(p), text);
     }
-    diagnose_check(p->view->core, i, &diagnosis);
+    view_diagnose_check(p->view, i, &diagnosis);
     put_diagnosis(page_cell(p), view_check_state(p->view, i), &diagnosis);
 }
 
@@ -312,7 +312,7 @@ static void check_answer(struct page *p, int32_t i, const struct observed *resul
     page_paragraph(p, "answer");
     put_answer(p, i);
     page_paragraph_end(p);
-    diagnose_check(p->view->core, i, &diagnosis);
+    view_diagnose_check(p->view, i, &diagnosis);
     if (diagnosis.kind != DIAGNOSIS_NONE && !has_problem) { /* its row has the diagnosis */
         page_paragraph(p, "next");
         put_diagnosed(p, view_check_state(p->view, i), &diagnosis,

@@ -101,7 +101,7 @@ static void member_now(struct page *p, int32_t i)
         put_chip(p, "busy", _(step_name((enum step)m->step)), "");
         put(p, " ");
     }
-    diagnose_member(p->view->core, i, &diagnosis);
+    view_diagnose_member(p->view, i, &diagnosis);
     put_diagnosed(p, view_member_state(p->view, i), &diagnosis, "");
     if (!view_is_fit(p->view, i, reason) && !is_active)
         put(p, "not fit: %s", reason);

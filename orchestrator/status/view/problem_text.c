@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/policy_blame.h"
 #include "orchestrator/status/view/problem_partial.h"
 
 #include <string.h>
@@ -110,7 +111,7 @@ static void diagnose_named_check(const struct view *view, const struct finding *
     const struct check *check = f->is_of_check ? core_check(view->core, f->check) : NULL;
     if (check != NULL && !check_has_power(check) && check->verdict != STATE_UNKNOWN &&
         (f->cause == NONE || f->link == LINK_ALIKE))
-        diagnose_check(view->core, f->check, diagnosis);
+        view_diagnose_check(view, f->check, diagnosis);
 }
 
 /* ---------------------------------------------------------------- failed actions */
@@ -309,7 +310,7 @@ static void describe_member(const struct view *view, const struct finding *f,
 {
     char text[LINE_SIZE];
     set_text(problem, "%s", write_member(view, f->about.member, f->check, NULL, text));
-    diagnose_member(view->core, f->about.member, &problem->diagnosis);
+    view_diagnose_member(view, f->about.member, &problem->diagnosis);
     diagnose_named_check(view, f, &problem->diagnosis);
     add_action(view, f, action_of_member(view, f->about.member), problem);
 }
@@ -404,7 +405,7 @@ static void describe_check(const struct view *view, const struct finding *f,
                            struct problem *problem)
 {
     char output[LINE_SIZE];
-    diagnose_check(view->core, f->about.check, &problem->diagnosis);
+    view_diagnose_check(view, f->about.check, &problem->diagnosis);
     if (f->kind == FINDING_DISSENT)
         set_text(problem, "%s", diagnosis_help(problem->diagnosis.kind));
     else
@@ -436,6 +437,7 @@ void finding_describe(const struct view *view, const struct finding *f, struct p
         finding_name(view, f, problem->object);
         problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
         describe[f->kind](view, f, problem);
+        policy_blame_in_text(view, f->check, problem);
         append_share(view->core, f->check, problem);
     }
     problem->finding = f;

@@ -81,10 +81,14 @@ uint32_t view_vip_holders(const struct view *view, const struct vip *vip, char t
 /* Extends diagnose_controller by the state of the local disk, which no other controller knows. */
 void view_diagnose_controller(const struct view *view, uint32_t seat, struct diagnosis *diagnosis);
 
-/* Extends diagnose_node by the reasons for which logins fail. */
+/* These extend diagnose_check and diagnose_member by the policy with which a failure began. */
+void view_diagnose_check(const struct view *view, int32_t check, struct diagnosis *diagnosis);
+void view_diagnose_member(const struct view *view, int32_t member, struct diagnosis *diagnosis);
+
+/* Extends diagnose_node by that, and by the reasons for which logins fail. */
 void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis);
 
-/* Extends diagnose_reach in the same way. */
+/* Extends diagnose_reach by those reasons. */
 void view_diagnose_reach(const struct view *view, int32_t node, struct diagnosis *diagnosis);
 
 /* Returns why a controller cannot log in to a node, or NULL if it can or has not tried. */

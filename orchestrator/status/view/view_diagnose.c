@@ -6,6 +6,7 @@
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/engine_trouble.h"
+#include "orchestrator/status/view/policy_blame.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/pki/pki.h"
 
@@ -140,9 +141,23 @@ const char *view_ssh_errors(const struct view *view, int32_t node, char text[DIA
     return text;
 }
 
+void view_diagnose_check(const struct view *view, int32_t check, struct diagnosis *diagnosis)
+{
+    diagnose_check(view->core, check, diagnosis);
+    policy_blame_in_advice(view, check, diagnosis);
+}
+
+void view_diagnose_member(const struct view *view, int32_t member, struct diagnosis *diagnosis)
+{
+    const struct core *core = view->core;
+    diagnose_member(core, member, diagnosis);
+    policy_blame_in_advice(view, view_main_check(core, core_member(core, member)->checks), diagnosis);
+}
+
 void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis)
 {
     diagnose_node(view->core, node, diagnosis);
+    policy_blame_in_advice(view, view_main_check(view->core, core_node(view->core, node)->checks), diagnosis);
     if (diagnosis->kind == DIAGNOSIS_SSH)
         view_ssh_errors(view, node, diagnosis->evidence);
 }
@@ -191,7 +206,7 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
         if (!check->asks_holder || check->verdict != STATE_CRITICAL ||
             site_excuses_check(view->core, check))
             continue;
-        diagnose_check(view->core, c, diagnosis);
+        view_diagnose_check(view, c, diagnosis);
         text_copy_words(diagnosis->evidence, sizeof(diagnosis->evidence),
                         core_check_more(view->core, check)->text);
         return;
@@ -213,7 +228,7 @@ static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
     if (vip->holder != NONE && core_node(view->core, vip->holder)->reach == REACH_DOWN)
         view_diagnose_reach(view, vip->holder, diagnosis);
     else if (vip_is_down(view->core, vip))
-        diagnose_check(view->core, tally_worst(view->core, vip->checks), diagnosis);
+        view_diagnose_check(view, tally_worst(view->core, vip->checks), diagnosis);
 }
 
 void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis)
@@ -237,11 +252,11 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
         return;
     }
     if (member != NONE)
-        diagnose_member(view->core, member, diagnosis);
+        view_diagnose_member(view, member, diagnosis);
     else if (s->active != NONE)
-        diagnose_member(view->core, s->active, diagnosis);
+        view_diagnose_member(view, s->active, diagnosis);
     for (int32_t m = s->member_first; s->active == NONE && m < s->member_first + s->member_count &&
                                       diagnosis->kind == DIAGNOSIS_NONE;
          m++)
-        diagnose_member(view->core, m, diagnosis);
+        view_diagnose_member(view, m, diagnosis);
 }

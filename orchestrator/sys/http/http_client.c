@@ -221,6 +221,9 @@ static void report(struct http_call *call, CURLcode code)
         answer.err = ERR_PROTOCOL;
         answer.text = "the status line is malformed";
     }
+    long redirects = 0;
+    curl_easy_getinfo(call->easy, CURLINFO_REDIRECT_COUNT, &redirects);
+    answer.port = redirects > 0 || call->port == 80 || call->port == 443 ? 0 : call->port;
     answer.is_stranger = call->is_stranger;
     answer.status = (int)status;
     answer.body = buf_string(&call->body);

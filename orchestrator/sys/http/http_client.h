@@ -64,6 +64,7 @@ struct http_answer {
                          ERR_INVALID (URL or CA file), ERR_NOMEM, ERR_IO */
     const char *text; /* for people, if err is not 0 */
     enum client_phase phase; /* the last one */
+    uint16_t port; /* It is 0 for the usual one, and after a redirect. */
     int status;
     const char *body; /* NUL-terminated; may hold other NULs */
     size_t body_size;
