@@ -38,13 +38,14 @@ static const char *host_of(const char *option)
     return is_host ? strchr(option, '=') + 1 : "";
 }
 
+/* The address of a name that was deleted may belong to another device by now. */
 void fence_devices_expect_hosts(const struct actor *actor)
 {
     struct known_names *names = loop_names(actor->loop);
     known_names_release(names);
     for (size_t i = 0; i < actor->policy->n_fences; i++)
         for (size_t k = 0; k < actor->policy->fences[i]->n_options; k++)
-            known_names_expect(names, host_of(actor->policy->fences[i]->options[k]));
+            known_names_expect_strictly(names, host_of(actor->policy->fences[i]->options[k]));
 }
 
 void fence_devices_renew_hosts(const struct actor *actor, const char *node)
@@ -60,16 +61,14 @@ void fence_devices_renew_hosts(const struct actor *actor, const char *node)
     }
 }
 
-/* The agent gets the name as long as it resolves, because it may verify a certificate. The address
- * of a name that was deleted may belong to another device by now, so that one is never passed. */
+/* The agent gets the name as long as it resolves, because it may verify a certificate. */
 static void write_option(const struct actor *actor, const char *option, struct buf *input)
 {
     struct known_names *names = loop_names(actor->loop);
     const char *host = host_of(option);
     char address[NAME_ADDRESS_SIZE];
     known_names_use(names, host, 0);
-    if (!known_names_is_missing(names, host) &&
-        known_names_substitute(names, host, NAME_FRESH_MS, address))
+    if (known_names_substitute(names, host, NAME_FRESH_MS, address))
         buf_format(input, "%.*s%s\n", (int)(host - option), option, address);
     else
         buf_format(input, "%s\n", option);

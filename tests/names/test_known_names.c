@@ -246,8 +246,11 @@ TEST(a_fence_agent_gets_the_address_only_while_the_resolver_is_silent, .rows = 3
     device.n_options = COUNT_OF(options);
     struct device_order order = {
         .device = &device, .action = "off", .timeout_ms = HANG_MS, .on_done = on_agent_done};
+    Ephor__Policy policy = {.fences = (Ephor__Fence *[]){&device}, .n_fences = 1};
+    const struct actor actor = {.loop = loop, .policy = &policy};
+    fence_devices_expect_hosts(&actor);
     answer(HOST, (enum name_answer)_i, OLD);
-    ck_assert_int_eq(device_report(&(struct actor){.loop = loop}, &order, &exec, &e), ERR_OK);
+    ck_assert_int_eq(device_report(&actor, &order, &exec, &e), ERR_OK);
     loop_run(loop);
     ck_assert_str_eq(result, _i == NAME_UNANSWERED ? "action=off\nip=" OLD "\nplug=" HOST "\n"
                                                    : "action=off\nip=" HOST "\nplug=" HOST "\n");

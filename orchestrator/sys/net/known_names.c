@@ -38,7 +38,7 @@ struct known_name {
     int64_t failing_ms; /* The first lookup after the last success began then. */
     uint16_t proof_count;
     uint8_t lookup, lane, answer;
-    bool is_expected, is_used, is_answered;
+    bool is_expected, is_strict, is_used, is_answered;
     char host[];
 };
 
@@ -216,7 +216,7 @@ void known_names_answer(struct known_names *names, const char *host, enum name_a
         answer = NAME_UNANSWERED;
     if (answer == NAME_FOUND)
         set_addresses(names, name, addresses);
-    else if (answer == NAME_MISSING && names->params.serves_checks && !name->is_expected)
+    else if (answer == NAME_MISSING && (name->is_expected ? name->is_strict : names->params.serves_checks))
         set_addresses(names, name, "");
     name->answer = (uint8_t)answer;
     name->is_answered = true;
@@ -235,13 +235,24 @@ void known_names_release(struct known_names *names)
         names->list[i]->is_expected = names->list[i]->is_used = false;
 }
 
-void known_names_expect(struct known_names *names, const char *host)
+static void expect(struct known_names *names, const char *host, bool is_strict)
 {
     struct known_name *name = find_or_add(names, host);
     if (name == NULL)
         return;
     name->is_expected = true;
+    name->is_strict = is_strict;
     renew(names, name, IN_USE_MS, LANE_BACKGROUND);
+}
+
+void known_names_expect(struct known_names *names, const char *host)
+{
+    expect(names, host, false);
+}
+
+void known_names_expect_strictly(struct known_names *names, const char *host)
+{
+    expect(names, host, true);
 }
 
 static struct known_name *use(struct known_names *names, const char *host, int64_t fresh_ms)
@@ -304,12 +315,6 @@ bool known_names_has_expected(const struct known_names *names, const char *host)
 {
     const struct known_name *name = find(names, host);
     return name != NULL && name->is_expected && name->addresses != NULL;
-}
-
-bool known_names_is_missing(const struct known_names *names, const char *host)
-{
-    const struct known_name *name = find(names, host);
-    return name != NULL && name->answer == NAME_MISSING;
 }
 
 /* A program gets one address only, and more of them support IPv4. */

@@ -48,6 +48,9 @@ void known_names_answer(struct known_names *names, const char *host, enum name_a
 void known_names_release(struct known_names *names);
 void known_names_expect(struct known_names *names, const char *host);
 
+/* Does the same, but forgets the address if the name is deleted. */
+void known_names_expect_strictly(struct known_names *names, const char *host);
+
 /* Returns the addresses at once, and renews them in the background if they are not fresh. Returns
  * NULL if the table does not keep such a host. */
 const char *known_names_use(struct known_names *names, const char *host, int64_t fresh_ms);
@@ -62,7 +65,6 @@ void known_names_cancel(struct name_wait *wait); /* NULL is fine. */
 /* The next group is for programs, which resolve names themselves. */
 
 bool known_names_has_expected(const struct known_names *names, const char *host); /* with address */
-bool known_names_is_missing(const struct known_names *names, const char *host);
 
 /* Returns true, and writes an address to pass instead of the name, if its lookup has failed or is
  * taking longer than patience_ms. */
