@@ -134,13 +134,13 @@ struct actor_node {
     } ports;
     /* what was reported about it */
     enum { REACH_UNTOLD, REACH_TOLD_UP, REACH_TOLD_DOWN } told;
-    bool was_reachable; /* in the newest report, which is repeated for other news */
+    bool was_reachable;   /* in the newest report, which is repeated for other news */
     Ephor__Cause silence; /* SILENT or UNREACHABLE while nothing answers there; else NONE */
     char reported_text[TEXT_SIZE], told_boot[BOOT_SIZE];
     char logged_boot[BOOT_SIZE]; /* the log knows of it: see node_boot_is_logged */
     int64_t down_since_ms;
-    uint64_t previous_reason; /* a hash of the one before reported_text in this outage; 0: none */
-    int64_t reason_seen_ms;   /* when reported_text was last true */
+    uint64_t previous_reason;   /* a hash of the one before reported_text in this outage; 0: none */
+    int64_t reason_seen_ms;     /* when reported_text was last true */
     char problem[TEXT_SIZE];    /* the last `error` line */
     char refusal[TEXT_SIZE];    /* why the last login was refused; "": none was */
     Ephor__Guard guard;         /* what it said when its shell started */

@@ -104,7 +104,7 @@ struct ctl {
     bool is_dry_run, ensures;
     bool wants_failures, skips_failures; /* their analysis */
     int64_t time_limit_ms;               /* of that; like span_ms */
-    bool skips_checks; /* Changed ones are not tried. */
+    bool skips_checks;                   /* Changed ones are not tried. */
     bool is_quiet;      /* it is a step of another command, which prints the next steps */
     const char *period; /* NULL = not given */
     bool wants_html;

@@ -159,7 +159,8 @@ static const struct subcommand subcommands[] = {
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
      TAKES(HAS(YES), HAS(FORCE), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES),
-           HAS(NO_FAILURES), HAS(SKIP_CHECKS), HAS(TIME_LIMIT), HAS(EXIT_CODE), HAS(AS), HAS(CONFIG)),
+           HAS(NO_FAILURES), HAS(SKIP_CHECKS), HAS(TIME_LIMIT), HAS(EXIT_CODE), HAS(AS),
+           HAS(CONFIG)),
      run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"

@@ -32,7 +32,7 @@ struct child {
     uint64_t errors, warnings; /* that it logged */
     int64_t since_wall_ms;
     int64_t back_off_ms;
-    char reason[128]; /* why it ended last */
+    char reason[128];    /* why it ended last */
     bool knows_resolver; /* It has reported the next two fields. */
     Ephor__State resolver;
     char unresolved[TEXT_SIZE];
@@ -113,11 +113,11 @@ struct supervisor {
     char access_trouble[ERR_TEXT_SIZE]; /* the first file that a process may not use; or "" */
     char cluster_reload_trouble[ERR_TEXT_SIZE]; /* why the last reload kept the cluster's files */
     struct reload_socket reload_socket;
-    int64_t compare_ms;   /* when it is read next */
+    int64_t compare_ms;    /* when it is read next */
     int64_t soon_until_ms; /* It is read more often until then. */
-    uint64_t key_stamp;   /* of the SSH files that were read last */
-    int64_t key_retry_ms; /* when they are tested again; 0: the actor has them */
-    bool has_key_noted;   /* last_reload_text is about these files */
+    uint64_t key_stamp;    /* of the SSH files that were read last */
+    int64_t key_retry_ms;  /* when they are tested again; 0: the actor has them */
+    bool has_key_noted;    /* last_reload_text is about these files */
     struct pending_login logins[LOGIN_PURPOSES];
     uint64_t login_sequence;
     bool are_logins_tested; /* of the file whose test has just ended */
@@ -180,7 +180,7 @@ void offer_send(struct supervisor *supervisor, const struct conf *conf, bool ask
                 const Ephor__PolicyApply *apply);
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text);
 void offer_on_reply(struct supervisor *supervisor, const Ephor__PolicyReply *reply);
-void offer_compare(struct supervisor *supervisor); /* regularly: was the file edited since? */
+void offer_compare(struct supervisor *supervisor);       /* regularly: was the file edited since? */
 void offer_on_new_policy(struct supervisor *supervisor); /* The file may contain it already. */
 /* Updates access_trouble for a configuration that is not settled. Returns true if it changed. */
 bool offer_check_access(struct supervisor *supervisor, const struct conf *conf);
@@ -193,7 +193,7 @@ void listeners_close(struct supervisor *supervisor);
 /* setup.c */
 void setup_find_operators(struct supervisor *supervisor); /* once for each configuration */
 void setup_send(struct child *child, int names_fd); /* Only the first one has that; else -1. */
-void children_setup(struct supervisor *s); /* Sends it to all children, after a reload. */
+void children_setup(struct supervisor *s);          /* Sends it to all children, after a reload. */
 void children_setup_role(struct supervisor *s, Ephor__Role role);
 bool children_need_root(const struct supervisor *s, const struct conf *fresh);
 

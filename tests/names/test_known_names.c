@@ -3,6 +3,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/fence_devices.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/words.h"
 #include "orchestrator/sys/net/known_names.h"
 #include "tests/harness/harness.h"
 #include "tests/harness/wait.h"
@@ -191,12 +192,9 @@ static Ephor__State run_plugin(const char *script, const char *word)
 static const struct {
     const char *word, *addresses, *passed;
 } words[] = {
-    {HOST, "::1," OLD, OLD},
-    {"--host=" HOST, "::1", "--host=::1"},
-    {HOST ":80", "::1", "[::1]:80"},
-    {"http://me@" HOST "/a=b", OLD, "http://me@" OLD "/a=b"},
-    {"/srv/" HOST, OLD, "/srv/" HOST},
-    {"www." HOST, OLD, "www." HOST},
+    {HOST, "::1," OLD, OLD},           {"--host=" HOST, "::1", "--host=::1"},
+    {HOST ":80", "::1", "[::1]:80"},   {"http://me@" HOST "/a=b", OLD, "http://me@" OLD "/a=b"},
+    {"/srv/" HOST, OLD, "/srv/" HOST}, {"www." HOST, OLD, "www." HOST},
 };
 
 TEST(a_plugin_gets_the_address_only_while_the_name_fails, .rows = COUNT_OF(words))

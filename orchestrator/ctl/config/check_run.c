@@ -35,7 +35,7 @@ try {
     char *secret_texts[CHECK_SECRET_FILES];
     int64_t started_us;
     struct observation seen;
-    struct timer *limit; /* It cancels the run; NULL: There is none. */
+    struct timer *limit;     /* It cancels the run; NULL: There is none. */
     struct results *results; /* of those that are compared; else NULL */
 };
 

@@ -17,8 +17,8 @@ enum { CHANGE_LIMIT_MS = 5000 };
 
 /* ---------------------------------------------------------------- running */
 
-static json_t *report(const struct ctl *ctl, const Ephor__Check *check, const struct observation *o,
-                      struct check_trials *trials)
+static json_t *show_result(const struct ctl *ctl, const Ephor__Check *check,
+                           const struct observation *o, struct check_trials *trials)
 {
     char line[RESULTS_OUTPUT_SIZE];
     text_sanitize(line, sizeof(line), o->output, strnlen(o->output, sizeof(o->output)));
@@ -60,7 +60,7 @@ json_t *check_trials_run(const struct ctl *ctl, const struct conf *conf,
     for (size_t i = 0; i < count; i++) {
         if (pids[i] > 0)
             waitpid(pids[i], NULL, 0);
-        json_array_append_new(results, report(ctl, trials->checks[i], &seen[i], trials));
+        json_array_append_new(results, show_result(ctl, trials->checks[i], &seen[i], trials));
     }
     munmap(seen, size);
     return results;

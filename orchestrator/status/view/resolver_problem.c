@@ -22,7 +22,8 @@ void findings_add_of_resolver(struct view *view)
     char who[DIAGNOSIS_SIZE] = "";
     struct diagnosis d = {.kind = DIAGNOSIS_NAME};
     diagnose_add_seats(view->core, seats[worst->resolver], who);
-    diagnose_add(d.next, "on %s, try 'getent hosts %s'; check /etc/resolv.conf and its name servers",
+    diagnose_add(d.next,
+                 "on %s, try 'getent hosts %s'; check /etc/resolv.conf and its name servers",
                  worst->name, worst->unresolved);
     if (worst->resolver == STATE_CRITICAL)
         *view_add_note(view, STATE_CRITICAL, object,

@@ -151,13 +151,15 @@ void view_diagnose_member(const struct view *view, int32_t member, struct diagno
 {
     const struct core *core = view->core;
     diagnose_member(core, member, diagnosis);
-    policy_blame_in_advice(view, view_main_check(core, core_member(core, member)->checks), diagnosis);
+    policy_blame_in_advice(view, view_main_check(core, core_member(core, member)->checks),
+                           diagnosis);
 }
 
 void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis)
 {
     diagnose_node(view->core, node, diagnosis);
-    policy_blame_in_advice(view, view_main_check(view->core, core_node(view->core, node)->checks), diagnosis);
+    policy_blame_in_advice(view, view_main_check(view->core, core_node(view->core, node)->checks),
+                           diagnosis);
     if (diagnosis->kind == DIAGNOSIS_SSH)
         view_ssh_errors(view, node, diagnosis->evidence);
 }

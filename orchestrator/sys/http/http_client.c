@@ -411,7 +411,8 @@ static void set_plain_options(struct http_call *call, const struct http_request 
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 1L); /* on_body refuses it, and has seen it */
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "ephor");
-    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, request->keepalive_s > 0 && !request->is_fresh ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT,
+                     request->keepalive_s > 0 && !request->is_fresh ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keepalive_s > 0 ? 0L : 1L);
     call->keepalive_s = request->keepalive_s;
     call->drain_left = request->drain_max;

@@ -64,13 +64,13 @@ struct http_answer {
                          ERR_INVALID (URL or CA file), ERR_NOMEM, ERR_IO */
     const char *text; /* for people, if err is not 0 */
     enum client_phase phase; /* the last one */
-    uint16_t port; /* It is 0 for the usual one, and after a redirect. */
+    uint16_t port;           /* It is 0 for the usual one, and after a redirect. */
     int status;
     const char *body; /* NUL-terminated; may hold other NULs */
     size_t body_size;
     const char *content_type; /* "": none */
-    const char *headers; /* lines, with trailers and those of redirects, up to HTTP_HEADERS_MAX */
-    const char *cookies; /* lines that end with a tab, the name, a tab and the value */
+    const char *headers;   /* lines, with trailers and those of redirects, up to HTTP_HEADERS_MAX */
+    const char *cookies;   /* lines that end with a tab, the name, a tab and the value */
     const char *final_url; /* of the last redirect that was followed; "": none */
     const char *next_url;  /* of a redirect that was not followed; "": none */
     bool is_body_cut;

@@ -216,7 +216,8 @@ void known_names_answer(struct known_names *names, const char *host, enum name_a
         answer = NAME_UNANSWERED;
     if (answer == NAME_FOUND)
         set_addresses(names, name, addresses);
-    else if (answer == NAME_MISSING && (name->is_expected ? name->is_strict : names->params.serves_checks))
+    else if (answer == NAME_MISSING &&
+             (name->is_expected ? name->is_strict : names->params.serves_checks))
         set_addresses(names, name, "");
     name->answer = (uint8_t)answer;
     name->is_answered = true;
@@ -326,7 +327,8 @@ bool known_names_substitute(const struct known_names *names, const char *host, i
         return false;
     bool is_pending = name->lookup == LOOKUP_RUNNING ||
                       (name->lookup == LOOKUP_QUEUED && name->lane == LANE_AWAITED);
-    if (name->answer == NAME_FOUND && !(is_pending && now_mono_ms() - name->asked_ms >= patience_ms))
+    if (name->answer == NAME_FOUND &&
+        !(is_pending && now_mono_ms() - name->asked_ms >= patience_ms))
         return false;
     const char *list = addresses_of(name);
     for (const char *rest = list; name_list_next(&rest, address);)
