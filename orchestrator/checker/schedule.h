@@ -49,7 +49,7 @@ struct schedule_item {                     /* zeroed before schedule_add; the ca
     uint8_t takes;        /* enum schedule_takes; the owner sets it before schedule_add */
     uint8_t lane;         /* enum schedule_lane; see schedule_set_lane */
     uint8_t place;        /* enum schedule_place */
-    bool is_extra; /* This run is a retry or was hastened. */
+    bool is_extra;        /* This run is a retry or was hastened. */
 };
 
 struct schedule_queue {

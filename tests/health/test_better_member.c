@@ -32,8 +32,11 @@ static void begin(void)
 
 static void report(uint32_t seat, uint32_t check, enum failing failing, uint32_t percent)
 {
-    struct opinion_change change = {.check = check, .text = "", .failing = failing,
-                                    .failing_percent = percent, .failure = "HTTP 500"};
+    struct opinion_change change = {.check = check,
+                                    .text = "",
+                                    .failing = failing,
+                                    .failing_percent = percent,
+                                    .failure = "HTTP 500"};
     bench_take(&b, (struct fact){.kind = FACT_OPINIONS,
                                  .opinions = {seat, b.core->policy_index, &change, 1}});
 }
@@ -100,7 +103,8 @@ TEST(observers_vote_on_the_share, .rows = 2, .first = 2)
     begin();
     change.failing[0] = change.failing[1] = (uint32_t)_i;
     change.failing_percent = 20;
-    bench_take(&b, (struct fact){.kind = FACT_CENSUS, .census = {b.core->policy_index, &change, 1}});
+    bench_take(&b,
+               (struct fact){.kind = FACT_CENSUS, .census = {b.core->policy_index, &change, 1}});
     ck_assert_int_eq(health_of_check(b.core, 0).failing_percent, _i == 3 ? 20 : 0);
 }
 
@@ -124,9 +128,12 @@ static const struct {
     uint32_t standby_percent;
     bool moves;
 } comparisons[] = {
-    {FAILING_CLEARLY, 10, FAILING_NOT, 0, true},     {FAILING_CLEARLY, 9, FAILING_NOT, 0, false},
-    {FAILING_PARTLY, 40, FAILING_NOT, 0, false},     {FAILING_CLEARLY, 44, FAILING_SUSPECT, 0, false},
-    {FAILING_CLEARLY, 45, FAILING_SUSPECT, 0, true}, {FAILING_CLEARLY, 60, FAILING_CLEARLY, 20, true},
+    {FAILING_CLEARLY, 10, FAILING_NOT, 0, true},
+    {FAILING_CLEARLY, 9, FAILING_NOT, 0, false},
+    {FAILING_PARTLY, 40, FAILING_NOT, 0, false},
+    {FAILING_CLEARLY, 44, FAILING_SUSPECT, 0, false},
+    {FAILING_CLEARLY, 45, FAILING_SUSPECT, 0, true},
+    {FAILING_CLEARLY, 60, FAILING_CLEARLY, 20, true},
     {FAILING_CLEARLY, 60, FAILING_PARTLY, 21, false},
 };
 

@@ -1,6 +1,6 @@
 /* Services with random errors, through the real window, damping and core, with default settings.
- * Only the schedule and the reports of the checker are modelled. Each service has a core of its own,
- * so that no limit of the cluster can hide an action. */
+ * Only the schedule and the reports of the checker are modelled. Each service has a core of its
+ * own, so that no limit of the cluster can hide an action. */
 #include "orchestrator/core/verdicts/opinion.h"
 #include "orchestrator/core/verdicts/window.h"
 #include "tests/harness/harness.h"
@@ -94,8 +94,9 @@ static bool run_check(uint32_t check, uint32_t controller, bool is_extra)
         s.is_extra = true;
     }
     enum state state = s.is_failure ? STATE_CRITICAL : STATE_OK;
-    if (opinion_observe(&job->damping, (uint8_t)state, FALL, RISE) || job->damping.attempt != attempt ||
-        job->window.failing != failing || job->window.percent != percent)
+    if (opinion_observe(&job->damping, (uint8_t)state, FALL, RISE) ||
+        job->damping.attempt != attempt || job->window.failing != failing ||
+        job->window.percent != percent)
         report(check, controller, state);
     return job->damping.attempt > 0;
 }
@@ -132,7 +133,8 @@ static void assert_calm(int row, int services, int beats)
     ck_assert_uint_eq(w.restarts, 0);
     ck_assert_uint_eq(w.moves, 0);
     ck_assert_uint_eq(w.problems, 0);
-    ck_assert_uint_lt(w.facts, 2ULL * w.controllers * (uint64_t)services * (uint64_t)beats / 10000);
+    ck_assert_uint_lt(w.facts,
+                      UINT64_C(2) * w.controllers * (uint64_t)services * (uint64_t)beats / 10000);
 }
 
 TEST(rare_errors_cause_nothing, .rows = 2)

@@ -14,7 +14,8 @@ bool activity_is_handover(const struct service *s)
 {
     return s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING &&
            !activity_moves_by_command(s) &&
-           (s->cause == RULE_DRAIN || s->cause == RULE_FAILBACK || s->cause == RULE_SITE_RETURN || s->cause == RULE_BETTER_MEMBER);
+           (s->cause == RULE_DRAIN || s->cause == RULE_FAILBACK || s->cause == RULE_SITE_RETURN ||
+            s->cause == RULE_BETTER_MEMBER);
 }
 
 bool activity_is_command(const struct member *m)

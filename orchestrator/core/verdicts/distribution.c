@@ -64,7 +64,8 @@ static bool is_escalated(const struct core *core, const struct check *check, con
 {
     const struct census *census = &core_check_more(core, check)->census;
     if ((check->is_known && check->verdict != STATE_OK) || census->unconfirmed > 0 ||
-        census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0 || census->failing[0] > 0)
+        census->votes[STATE_WARNING] > 0 || census->votes[STATE_CRITICAL] > 0 ||
+        census->failing[0] > 0)
         return true;
     for (uint32_t i = 0; i < count; i++)
         if (is_suspicious(core_opinion(core, check, seats[i])))

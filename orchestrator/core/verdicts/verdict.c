@@ -251,7 +251,7 @@ bool verdict_is_outdated(const struct core *core, int32_t number)
         const struct check *other = core_check(core, i);
         if (other->since_ms == core->at_ms &&
             (check_vote(other) == STATE_CRITICAL ? check_vote(check) != STATE_CRITICAL
-                                              : survey_has_bad_opinion(core, number)))
+                                                 : survey_has_bad_opinion(core, number)))
             return true;
     }
     return false;

@@ -106,9 +106,8 @@ static void look_for_beginning(struct window *w)
 /* The fault is over after a calm that would be very unlikely if it went on. */
 static bool is_over(struct failures f)
 {
-    return f.count == 0 ||
-           (f.episodes >= EPISODES_MIN && f.newest >= CALM_MIN &&
-            f.newest * (f.episodes - 1) >= CALM_GAPS * (f.oldest - f.newest));
+    return f.count == 0 || (f.episodes >= EPISODES_MIN && f.newest >= CALM_MIN &&
+                            f.newest * (f.episodes - 1) >= CALM_GAPS * (f.oldest - f.newest));
 }
 
 /* Each new figure is a fact, so it is revised only with more evidence, or after a large change. */

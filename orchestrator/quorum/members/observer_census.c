@@ -138,7 +138,7 @@ bool census_take(struct census_table *table, struct census_change *change)
     tally->is_dirty = false;
     *change = (struct census_change){.check = check,
                                      .watchers = limited(tally->watchers),
-.urgent = limited(tally->urgent),
+                                     .urgent = limited(tally->urgent),
                                      .silent = limited(tally->silent),
                                      .unconfirmed = limited(tally->unconfirmed)};
     for (int i = 0; i < 3; i++) {

@@ -11,11 +11,11 @@
 
 struct said { /* by one observer about one check */
     bool looks;
-    bool is_known; /* it has an opinion */
+    bool is_known;  /* it has an opinion */
     bool is_urgent; /* See struct opinion. */
     uint8_t state;
-    uint8_t suspect;  /* with attempts > 0: what its newest answers say instead */
-    uint8_t attempts; /* how many of them in a row */
+    uint8_t suspect;                  /* with attempts > 0: what its newest answers say instead */
+    uint8_t attempts;                 /* how many of them in a row */
     uint8_t failing, failing_percent; /* See struct opinion. */
 };
 

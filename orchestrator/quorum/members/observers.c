@@ -178,8 +178,8 @@ static bool is_told(const struct core *core, const struct census_change *c)
             return false;
     if (core->rules >= RULES_HEALTH && told->urgent != c->urgent)
         return false;
-    return told->watchers == c->watchers && told->silent == c->silent && told->failing_percent == c->failing_percent &&
-           told->unconfirmed == c->unconfirmed;
+    return told->watchers == c->watchers && told->silent == c->silent &&
+           told->failing_percent == c->failing_percent && told->unconfirmed == c->unconfirmed;
 }
 
 static void propose(struct observers *o);
@@ -269,15 +269,15 @@ static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__Op
 {
     struct said said = {.looks = true,
                         .is_known = true,
-.is_urgent = c->urgent,
+                        .is_urgent = c->urgent,
                         .state = (uint8_t)c->state,
                         .suspect = (uint8_t)c->suspect,
-.failing = c->failing & 3U,
-.failing_percent = (uint8_t)c->failing_percent,
+                        .failing = c->failing & 3U,
+                        .failing_percent = (uint8_t)c->failing_percent,
                         .attempts =
                             (uint8_t)(c->attempts < ATTEMPTS_MAX ? c->attempts : ATTEMPTS_MAX)};
-    return (unsigned)c->state <= STATE_UNKNOWN && (unsigned)c->suspect <= STATE_UNKNOWN && c->failing_percent <= 100 &&
-           census_describe(&o->table, &w->voice, c->check, said);
+    return (unsigned)c->state <= STATE_UNKNOWN && (unsigned)c->suspect <= STATE_UNKNOWN &&
+           c->failing_percent <= 100 && census_describe(&o->table, &w->voice, c->check, said);
 }
 
 static void take_connectivity(struct observers *o, struct watcher *w, const Ephor__Report *report)

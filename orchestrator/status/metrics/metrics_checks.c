@@ -76,7 +76,8 @@ void metric_ephor_check_failing_ratio(struct page *page)
     for (int32_t i = 0; i < core_check_count(core); i++) {
         uint8_t percent = core_check_more(core, core_check(core, i))->failing_percent;
         if (percent > 0)
-            metrics_sample_double(page, &(struct labels){{"check"}, {check_id(page, i)}}, percent / 100.0);
+            metrics_sample_double(page, &(struct labels){{"check"}, {check_id(page, i)}},
+                                  percent / 100.0);
     }
 }
 

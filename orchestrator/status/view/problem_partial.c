@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PEERS_MAX = 3 };
+enum { NAMED_PEERS_MAX = 3 };
 
 static const struct check_more *more_of(const struct core *core, int32_t check)
 {
@@ -43,8 +43,9 @@ static int32_t find_affected_node(const struct core *core, const struct finding 
     if (f->kind == FINDING_REACH || f->kind == FINDING_DISSENT ||
         (f->kind == FINDING_REPAIRED && f->about.service == NONE))
         return f->about.node;
-    bool is_affected = is_of_service(core, f) ||
-                       (f->kind == FINDING_CHECK && (is_partial(core, f) || f->state == STATE_UNKNOWN));
+    bool is_affected =
+        is_of_service(core, f) ||
+        (f->kind == FINDING_CHECK && (is_partial(core, f) || f->state == STATE_UNKNOWN));
     return is_affected ? survey_node(core, core_check(core, f->check)) : NONE;
 }
 
@@ -104,7 +105,7 @@ static void write_peers(const struct core *core, const struct check *own, char t
     const struct service *s = core_service(core, core_member(core, own->target)->service);
     int named = 0;
     text[0] = '\0';
-    for (int32_t i = 0; i < s->member_count && named < PEERS_MAX; i++) {
+    for (int32_t i = 0; i < s->member_count && named < NAMED_PEERS_MAX; i++) {
         const struct check *peer = find_peer(core, own, s->member_first + i);
         if (peer == NULL)
             continue;
@@ -116,7 +117,8 @@ static void write_peers(const struct core *core, const struct check *own, char t
             text_format(text + used, LINE_SIZE - used, ", %s %u %%", node, more->failing_percent);
         else
             text_format(text + used, LINE_SIZE - used,
-                        more->partial.failing == FAILING_NOT ? _(", %s none") : _(", %s some"), node);
+                        more->partial.failing == FAILING_NOT ? _(", %s none") : _(", %s some"),
+                        node);
     }
 }
 
