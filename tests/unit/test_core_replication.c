@@ -366,6 +366,35 @@ TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion, .rows = 2)
     ck_assert(!replication_of(b.core, 0)->lost.is_known);
 }
 
+static const struct {
+    const char *primary, *standby;
+    int64_t age_ms;
+    bool has_old_rules, is_loss;
+} undated[] = {
+    {"primary a:100 b:200", "standby a:100", 3000, false, false},
+    {"primary a:100 b:200", "standby a:100", 3000, true, true},
+    {"primary a:100 b:200", "standby a:100", 0, false, true},
+    {"primary a:100 b:200", "standby a:101", 3000, false, true},
+    {"primary a:99 b:200", "standby a:99", 3000, false, true},
+};
+
+TEST(test_a_reading_from_an_earlier_time_as_the_primary_is_no_loss, .rows = COUNT_OF(undated))
+{
+    const struct member_position old = {"n2", "", "exit 1", "primary a:900", undated[_i].age_ms};
+    begin(0, "primary a:100", "standby a:100", "standby a:100");
+    if (undated[_i].has_old_rules)
+        b.core->rules = RULES_HEALTH - 1;
+    crash();
+    confirm("", "standby a:100", "standby a:100");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    bench_leader(&b, 1);
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, &old, 1, 0}});
+    restore_snapshot();
+    report("", undated[_i].primary, undated[_i].standby);
+    ck_assert_int_eq(replication_of(b.core, 0)->lost.is_known, undated[_i].is_loss);
+}
+
 TEST(test_writes_that_were_given_up_do_not_block_the_next_promotion)
 {
     max_lag = 0;

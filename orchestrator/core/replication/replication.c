@@ -130,8 +130,10 @@ static void drop_last_record(const struct core *core, struct replication *r,
 static void note_copies(struct replication *r, const struct position *p)
 {
     uint8_t copies = p->has_synchronous ? p->synchronous : (uint8_t)r->synchronous;
-    if (r->has_led && copies > r->copies)
+    if (r->has_led && copies > r->copies) {
         r->floor = *p;
+        r->is_undated = false;
+    }
     r->copies = copies;
     r->has_led = true;
 }
@@ -155,7 +157,7 @@ static void set_seen(struct replication *r, const struct position *p, int64_t re
 {
     r->seen = *p;
     r->seen_ms = read_ms;
-    r->is_outdated = false;
+    r->is_outdated = r->is_undated = false;
 }
 
 /* Core time stands still from the last entry of one leader to the election of the next, so what
@@ -179,13 +181,39 @@ static void store_seen(const struct core *core, struct replication *r,
     struct position written;
     if (position_parse(report->written, &written) != NULL)
         return;
+    bool is_undated = core->rules >= RULES_HEALTH && read_ms < r->promoted_ms &&
+                      (r->is_undated || (r->seen_ms == r->promoted_ms && position_missing(&r->floor, &r->seen) == 0));
     if (read_ms < r->seen_ms && is_newer_than_it_seems(core, r, &written))
         read_ms = r->seen_ms;
     if (read_ms < r->seen_ms)
         return;
     note_reading(core, r, &written, read_ms, effects);
-    if (!r->seen.is_known || position_missing(&written, &r->seen) == 0)
-        set_seen(r, &written, read_ms);
+    if (r->seen.is_known && position_missing(&written, &r->seen) > 0)
+        return;
+    set_seen(r, &written, read_ms);
+    r->is_undated = is_undated;
+}
+
+/* An undated reading counts until the primary answers. If that has all that it was promoted with,
+ * and no standby has the further writes either, an earlier promotion has given them up. */
+static void review_undated(const struct core *core, struct replication *r,
+                           const struct position *now, int64_t read_ms, struct effects *effects)
+{
+    const struct service *s = core_service(core, r->service);
+    char amount[POSITION_AMOUNT_SIZE];
+    bool was_undated = r->is_undated;
+    uint64_t missing = position_missing(now, &r->seen);
+    r->is_undated = false;
+    if (!was_undated || missing == 0 || position_missing(now, &r->floor) > 0)
+        return;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (position_missing(&replication_replica(core, r, i)->position, &r->seen) < missing)
+            return;
+    journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                "%s lacks %s of a position that was read before this leader's election; that is "
+                "taken for one from before its promotion",
+                core_node_of(core, s->active)->name, position_amount(now->unit, missing, amount));
+    set_seen(r, now, read_ms);
 }
 
 static void forget_errant(const struct core *core, const struct replication *r)
@@ -246,6 +274,7 @@ static void compare_members(const struct core *core, struct replication *r, int6
     const struct position *now = &replication_replica(core, r, s->active)->position;
     if (!note_reading(core, r, now, read_ms, effects) || !is_in_office)
         return;
+    review_undated(core, r, now, read_ms, effects);
     note_loss(core, r, now, read_ms, effects);
     position_keep_common(&r->floor, now);
     for (int32_t i = 0; i < s->member_count; i++)
@@ -331,7 +360,7 @@ void replication_note_promotion(struct core *core, int32_t service)
     if (is_adopted) /* it may have writes that it has not acknowledged */
         memset(&r->floor, 0, sizeof(r->floor));
     r->seen_ms = r->promoted_ms = core->at_ms;
-    r->is_outdated = r->has_led = false;
+    r->is_outdated = r->is_undated = r->has_led = false;
     r->copies = 0;
     if (is_adopted && core->rules >= RULES_DATA)
         note_copies(r, position);

@@ -469,6 +469,8 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
     visit_time(v, &r->seen_ms);
     visit_time(v, &r->promoted_ms);
     visit_time(v, &r->retry_ms);
+    if (v->version >= VERSION_HEALTH)
+        visit_bool(v, &r->is_undated);
     if (v->version >= VERSION_DATA) {
         visit_bool(v, &r->has_led);
         visit_bytes(v, &r->copies, 1);
