@@ -12,7 +12,7 @@ Parts = dict[str, list[Job]]
 SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many seconds, so it belongs to the rest.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
-SIMULATORS = ("sim", "whole")  # Scripts among the virtual tests start them.
+SIMULATORS = ("sim", "whole", "whole_rules_16")  # Scripts among the virtual tests start them.
 
 
 def make(build: str, *arguments: str) -> list[str]:

@@ -15,6 +15,8 @@ WHOLE_WORLD = \
 	tests/sim/whole_members.c tests/sim/whole_neighbours.c tests/sim/whole_pair.h \
 	tests/sim/whole_discovery.c tests/sim/whole_discovery.h \
 	tests/sim/whole_sites.c tests/sim/whole_sites.h tests/sim/whole_takeover.c \
+	tests/sim/whole_clients.c tests/sim/whole_health.c tests/sim/whole_health.h \
+	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
 # What is the product's own. The links between controllers are played instead.
@@ -58,7 +60,7 @@ WHOLE_PRODUCT = \
 	orchestrator/sys/results.c
 WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
 WHOLE_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) -O2
-WHOLE_LIBS = libraftsim.a libholder.a $(NETTLE_LIBS) libmachine.a libproto.a libcore.a libbase.a \
+WHOLE_LIBS = libstatus.a libraftsim.a libholder.a $(NETTLE_LIBS) libmachine.a libproto.a libcore.a libbase.a \
 	$(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 
 check_LIBRARIES += libwhole.a
@@ -73,6 +75,12 @@ whole_CPPFLAGS = $(WHOLE_CPPFLAGS)
 whole_CFLAGS = $(WHOLE_CFLAGS)
 whole_LDADD = libwhole.a $(WHOLE_LIBS)
 
+check_PROGRAMS += whole_rules_16
+whole_rules_16_SOURCES = $(whole_SOURCES) orchestrator/core/rules/rules.c
+whole_rules_16_CPPFLAGS = $(libwhole_a_CPPFLAGS) -DCORE_RULES_MAX=16
+whole_rules_16_LDADD = $(whole_LDADD)
+
+VIRTUAL_TESTS += tests/sim/whole-rules-16.sh
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
 # SEEDS=n of each scenario, with one, two, three and five controllers; pairs have only two. FIRST=s
@@ -80,7 +88,7 @@ VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh 
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases drills traps removal promises sites discovery pair fenced_pair}; do for n in 1 2 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases gray health drills traps removal promises sites discovery pair fenced_pair}; do for n in 1 2 3 5; do \
 	  test $${s#fenced_} != pair || test $$n = 2 || continue; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \

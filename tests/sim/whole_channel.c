@@ -225,7 +225,9 @@ static void on_move(struct whole_call *call)
     if (ssh->is_broken)
         return;
     bool is_away = pipe->is_up && (node->is_down || node->is_paused);
-    if (is_cut(ssh, pipe->is_up) || is_away) {
+    bool is_lost = pipe->is_up && node->ssh_loss_percent > 0 &&
+                   sim_percent(&whole->world->random, node->ssh_loss_percent);
+    if (is_cut(ssh, pipe->is_up) || is_away || is_lost) {
         wait_for_path(pipe);
         return;
     }

@@ -13,6 +13,8 @@
  *   DATA-FIRST       a promotion or a rejoin loses more than the policy allows, or denies a loss
  *   PREDICTED        a single fault has another outcome than the failure analysis said
  *   NO-HARM          a roll or a drain interrupts clients for longer than a move takes
+ *   NEVER-WORSE      a member that serves is restarted, fenced, or left for one that is no better
+ *   ACTS-IF-POSSIBLE clients wait for a member that could serve, or suffer without a notification
  *   TRUTHFUL         a primary that went back is reported as OK, or another one as gone back
  *   OBSERVE          something is done about a service that is to be observed only
  *   BUDGET           more automatic moves or restarts than the policy allows

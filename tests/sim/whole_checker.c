@@ -7,6 +7,7 @@
 #include "orchestrator/checker/reporter.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_health.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +46,7 @@ static void answer(struct run *run)
     if (run->next != NULL)
         run->next->place = run->place;
     if (!run->is_canceled)
-        whole_check_observed(run->controller, run->number, (uint8_t)run->observation.state);
+        whole_check_observed(run->controller, run->number, (uint8_t)observation_vote(&run->observation));
     run->base.cb(run->base.data, &run->observation);
     run->next = checker->spare;
     checker->spare = run;
@@ -71,33 +72,43 @@ static bool plays_its_part(const struct whole *whole, const struct whole_node *n
            whole->profile.is_observed[service] || !whole_check_is_active(whole, service, node);
 }
 
-/* An id is "s1/n2/c" or "node/n2/c". All services of a crowd fare like the first one. */
+/* An id is "s1/n2/c", "node/n2/c" or "vip/v1/c". All services of a crowd fare like the first one. */
 static int32_t service_of(const struct whole *whole, const char *id)
 {
-    return whole->crowd != NULL ? 0 : id[1] - '1';
+    if (id[0] == 'v')
+        return (id[5] - '1') % whole->profile.services;
+    return whole->crowd != NULL || id[0] == 'n' ? 0 : id[1] - '1';
 }
 
-static void look(struct run *run, const char *id, int64_t timeout_ms, int64_t *delay_us)
+static void look(struct run *run, const Ephor__Check *check)
 {
     struct whole *whole = run->controller->whole;
     struct observation *o = &run->observation;
+    const char *id = check->id;
     bool is_node = id[0] == 'n';
-    const struct whole_node *node = whole_node_of(whole, strchr(id, '/') + 1);
-    enum whole_service_state state = is_node ? WHOLE_RUNS : node->services[service_of(whole, id)];
-    *delay_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
+    int32_t service = service_of(whole, id);
+    const struct whole_node *node = id[0] == 'v' ? whole_server_of(whole, id[5] - '1') : whole_node_of(whole, strchr(id, '/') + 1);
+    enum whole_service_state state = is_node || node == NULL ? WHOLE_RUNS : node->services[service];
+    bool answers = node != NULL && is_reached(run->controller, node);
+    o->duration_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
     o->state = EPHOR__STATE__STATE_CRITICAL;
-    if (!is_reached(run->controller, node) && whole->profile.has_remote_checks) {
+    if (whole->health != NULL && node != NULL && whole->health->ailments[service].is_unmeasured[node->index]) {
+        o->state = EPHOR__STATE__STATE_UNKNOWN;
+        text_copy(o->reason, sizeof(o->reason), "resolve");
+    } else if (!answers && whole->profile.has_remote_checks) {
         o->state = EPHOR__STATE__STATE_UNKNOWN;
         text_copy(o->reason, sizeof(o->reason), "unasked");
-    } else if (!is_reached(run->controller, node) || state == WHOLE_HUNG) {
+    } else if (!answers || state == WHOLE_HUNG) {
         text_copy(o->reason, sizeof(o->reason), state == WHOLE_HUNG ? "hung" : "timeout");
-        *delay_us = timeout_ms * 1000;
+        o->duration_us = 1000 * (int64_t)check->timeout_ms;
     } else if (state == WHOLE_DEAD) {
         text_copy(o->reason, sizeof(o->reason), "refused");
-    } else if (!is_node && !plays_its_part(whole, node, service_of(whole, id))) {
+    } else if (!is_node && !plays_its_part(whole, node, service)) {
         text_copy(o->reason, sizeof(o->reason), "read only");
     } else {
         o->state = EPHOR__STATE__STATE_OK;
+        if (whole->health != NULL && !is_node)
+            whole_health_observe(run->controller, check, node, service, o);
     }
     if (!whole->is_responsive &&
         sim_percent(&whole->world->random, 1)) { /* out of files, perhaps */
@@ -110,8 +121,11 @@ static void look(struct run *run, const char *id, int64_t timeout_ms, int64_t *d
 static uint32_t number_of(const struct whole *whole, const char *id)
 {
     int32_t nodes = whole->profile.nodes;
+    int32_t members = whole->profile.services * nodes - whole->profile.has_switch;
+    if (id[0] == 'v')
+        return (uint32_t)(members + (whole->profile.has_node_checks ? nodes : 0) + id[5] - '1');
     if (id[0] == 'n')
-        return (uint32_t)(whole->profile.services * nodes + id[6] - '1');
+        return (uint32_t)(members + id[6] - '1');
     return (uint32_t)((id[1] - '1') * nodes + id[4] - '1');
 }
 
@@ -122,13 +136,12 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
     struct checker *checker = process->data;
     struct run *run =
         checker->spare != NULL ? checker->spare : whole_alloc(process->whole, sizeof(*run));
-    int64_t delay_us = 0;
     checker->spare = run->next;
     *run = (struct run){.base = {.cb = cb, .data = data}};
     run->controller = process->controller;
     run->number = number_of(process->whole, check->id);
-    look(run, check->id, check->timeout_ms, &delay_us);
-    run->call = whole_call_in(process->whole, delay_us, process, NULL, on_answer, run);
+    look(run, check);
+    run->call = whole_call_in(process->whole, run->observation.duration_us, process, NULL, on_answer, run);
     run->next = checker->runs;
     run->place = &checker->runs;
     if (run->next != NULL)

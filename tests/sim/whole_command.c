@@ -120,13 +120,13 @@ static void on_command_end(struct whole_call *call)
     report_end(command, line);
 }
 
-/* Where operators restart healthy services, these are down meanwhile. A database without timelines
+/* Where healthy services may be restarted, these are down meanwhile. A database without timelines
  * comes back read-only. */
 static void interrupt_service(const struct whole_command *command)
 {
     struct whole_node *node = command->node;
     enum whole_scenario scenario = node->whole->profile.scenario;
-    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES)
+    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES && scenario != WHOLE_HEALTH)
         return;
     node->services[command->service] = WHOLE_DEAD;
     whole_database_boot(node);

@@ -4,6 +4,8 @@
  * - rolls: the same during rolls, drains and switchovers; the controllers may run on the nodes, and
  *   use an external engine.
  * - databases: the same with a replicated service.
+ * - gray: random faults, and also intermittent, shared and misconfigured ones.
+ * - health: one of those in a quiet cluster, judged by clients while it lasts.
  * - drills: one fault or operation in a quiet cluster, judged by what clients see.
  * - traps: coincidences that are too rare among random faults.
  * - removal: the holder of an address leaves the policy, and comes back.
@@ -15,6 +17,7 @@
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_discovery.h"
+#include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 
@@ -63,10 +66,12 @@ static void choose_random_faults(struct whole *whole)
         whole_scenario_draw_database(whole, 2);
     if (p->scenario == WHOLE_ROLLS) /* a roll would be refused */
         memset(p->is_observed, 0, sizeof(p->is_observed));
-    if (p->scenario != WHOLE_GENERAL)
+    if (p->scenario != WHOLE_GENERAL && p->scenario != WHOLE_GRAY)
         draw_operations(whole);
     whole_accidents_choose(whole);
     whole_ports_choose(whole);
+    if (p->scenario == WHOLE_GRAY)
+        whole_gray_choose(whole);
 }
 
 void whole_scenario_choose(struct whole *whole)
@@ -76,6 +81,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_drill_choose(whole);
     else if (scenario == WHOLE_TRAPS)
         whole_trap_choose(whole);
+    else if (scenario == WHOLE_HEALTH)
+        whole_situation_choose(whole);
     else if (scenario == WHOLE_REMOVAL)
         whole_removal_choose(whole);
     else if (scenario == WHOLE_PROMISES)

@@ -5,6 +5,7 @@
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
 #include "tests/sim/whole_discovery.h"
+#include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 
@@ -49,6 +50,7 @@ static void clear(struct whole *whole)
     whole->fds = 0;
     whole->database = NULL;
     whole->crowd = NULL;
+    whole->health = NULL;
     memset(whole->controllers, 0, sizeof(whole->controllers));
     whole->is_responsive = whole->is_filtered = false;
     whole->link = (struct whole_link){.hides_cable = false};
@@ -161,6 +163,8 @@ static void run_accidents(struct whole *whole, int64_t seconds)
     whole_fault_next(whole);
     whole_accidents_begin(whole);
     whole_ports_begin_accidents(whole);
+    if (whole->health != NULL)
+        whole_gray_begin(whole);
     whole_operator_next(whole);
     sim_world_run_until(whole->world, seconds * 1000000);
 }
@@ -201,6 +205,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_drill_run(whole);
     else if (scenario == WHOLE_TRAPS)
         whole_trap_run(whole);
+    else if (scenario == WHOLE_HEALTH)
+        whole_situation_run(whole);
     else if (scenario == WHOLE_REMOVAL)
         whole_removal_run(whole);
     else if (scenario == WHOLE_PROMISES)
@@ -257,6 +263,8 @@ static const struct sim_total sites_totals[] = {TOTAL(moves, true),       TOTAL(
                                                 TOTAL(fences, true),      TOTAL(live_ms, true)};
 static const struct sim_total discovery_totals[] = {TOTAL(removals, true), TOTAL(moves, true),
                                                     TOTAL(live_ms, true)};
+static const struct sim_total health_totals[] = {TOTAL(moves, true), TOTAL(trials, true), TOTAL(restarts, true), TOTAL(notified, true), TOTAL(live_ms, true)};
+static const struct sim_total gray_totals[] = {TOTAL(moves, true), TOTAL(trials, true), TOTAL(restarts, true), TOTAL(fences, true), TOTAL(live_ms, true)};
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
@@ -280,6 +288,8 @@ SCENARIO(removal, WHOLE_REMOVAL)
 SCENARIO(promises, WHOLE_PROMISES)
 SCENARIO(sites, WHOLE_SITES)
 SCENARIO(discovery, WHOLE_DISCOVERY)
+SCENARIO(health, WHOLE_HEALTH)
+SCENARIO(gray, WHOLE_GRAY)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(crowd, WHOLE_CROWD)
@@ -304,6 +314,8 @@ static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted =
                                          .next = &pair};
 static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &removal};
 static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
-static const struct sim_suite databases = {SUITE(databases, databases), .next = &drills};
+static const struct sim_suite health = {SUITE(health, health), .is_scripted = true, .next = &drills};
+static const struct sim_suite gray = {SUITE(gray, gray), .next = &health};
+static const struct sim_suite databases = {SUITE(databases, databases), .next = &gray};
 static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};
 const struct sim_suite sim_suite = {SUITE(general, general), .next = &rolls};

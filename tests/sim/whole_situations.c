@@ -1,0 +1,313 @@
+/* The scenario "health": one lasting fault in a quiet cluster with the default limits. The seed
+ * chooses the situation, the kind of service and the timing; whole_clients.c is the judge. */
+#include "tests/sim/whole_check.h"
+#include "tests/sim/whole_health.h"
+
+/* ---- tools */
+
+static uint32_t between(struct whole *whole, uint32_t least, uint32_t most)
+{
+    return (uint32_t)sim_between(&whole->world->random, least, most);
+}
+
+static bool chance(struct whole *whole, uint32_t percent)
+{
+    return sim_percent(&whole->world->random, percent);
+}
+
+static void run_for(struct whole *whole, uint32_t least_s, uint32_t most_s)
+{
+    whole_clients_run(whole, between(whole, 1000 * least_s, 1000 * most_s));
+}
+
+static struct whole_ailments *ailments_of(struct whole *whole)
+{
+    return &whole->health->ailments[0];
+}
+
+static void set_errors(struct whole *whole, uint32_t percent)
+{
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        ailments_of(whole)->error_percent[n] = percent;
+}
+
+static void set_all(struct whole *whole, enum whole_service_state state, bool is_broken)
+{
+    for (int32_t n = 0; n < whole->profile.nodes; n++) {
+        whole->nodes[n].services[0] = state;
+        whole->nodes[n].is_broken[0] = is_broken;
+    }
+}
+
+static void choose_plain(struct whole *whole)
+{
+    whole->profile.is_spread[0] = chance(whole, 25);
+}
+
+/* With three nodes, rule 21 would hold all actions for a minute. */
+static void choose_two(struct whole *whole)
+{
+    choose_plain(whole);
+    whole->profile.nodes = 2;
+}
+
+/* ---- checks that fail although their members serve */
+
+/* A person has to learn of it, and it must not prevent the recovery from a real failure. */
+static void lose_holder_later(struct whole *whole, struct whole_node *holder)
+{
+    whole_clients_await_notice(whole);
+    whole_node_crash(holder);
+    run_for(whole, 1, 1);
+}
+
+static void run_certificate(struct whole *whole, struct whole_node *holder)
+{
+    ailments_of(whole)->certificate_expires = true;
+    lose_holder_later(whole, holder);
+}
+
+static void choose_typo(struct whole *whole)
+{
+    choose_plain(whole);
+    whole->profile.has_policies = true;
+    whole->profile.has_address_checks = chance(whole, 50);
+}
+
+static void run_typo(struct whole *whole, struct whole_node *holder)
+{
+    whole->health->has_typo = true;
+    whole_policy_offer(whole_some_controller(whole), POLICY_WITH_TYPO);
+    lose_holder_later(whole, holder);
+}
+
+/* The new port is the right one, so the check has to get its power. */
+static void run_changed_check(struct whole *whole, struct whole_node *holder)
+{
+    whole_policy_offer(whole_some_controller(whole), POLICY_WITH_TYPO);
+    run_for(whole, 5, 10);
+    holder->services[0] = WHOLE_DEAD;
+    run_for(whole, 1, 1);
+}
+
+static void run_unmeasured(struct whole *whole, struct whole_node *holder)
+{
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        ailments_of(whole)->is_unmeasured[n] = true;
+    lose_holder_later(whole, holder);
+}
+
+/* ---- intermittent errors */
+
+static void run_rare_errors(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    set_errors(whole, 1);
+    run_for(whole, 60, 60);
+    if (whole->health->clients.is_notified)
+        sim_broken(whole->world, "TRUTHFUL", "rare_errors: a person is notified");
+}
+
+static void run_bad_member(struct whole *whole, struct whole_node *holder)
+{
+    ailments_of(whole)->error_percent[holder->index] = between(whole, 25, 40);
+    whole_clients_await_notice(whole);
+}
+
+static void run_bad_members(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    set_errors(whole, between(whole, 20, 35));
+    run_for(whole, 125, 125);
+}
+
+static void run_overload(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    ailments_of(whole)->load_error_percent = between(whole, 25, 35);
+    run_for(whole, 150, 150);
+}
+
+/* A single controller cannot know that the errors are its own. */
+static void run_bad_vantage(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    ailments_of(whole)->link_error_percent = whole->controllers_count > 1 ? 40 : 0;
+    run_for(whole, 60, 60);
+}
+
+/* ---- shared failures */
+
+static void run_backend(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    ailments_of(whole)->is_backend_down = true;
+    whole_clients_await_notice(whole);
+    run_for(whole, 0, 60);
+    ailments_of(whole)->is_backend_down = false;
+    run_for(whole, 15, 15);
+}
+
+static void choose_dependency(struct whole *whole)
+{
+    whole->profile.nodes = whole->profile.services = whole->profile.vips = 2;
+    whole->profile.tie = DEPENDENCY_INHIBITED_BY;
+}
+
+static void run_dependency(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    set_all(whole, WHOLE_DEAD, true);
+    whole_clients_await_notice(whole);
+    run_for(whole, 10, 20);
+    set_all(whole, WHOLE_RUNS, false);
+    run_for(whole, 15, 15);
+}
+
+/* They fail alike, and yet restarts are the cure. */
+static void run_all_hang(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    set_all(whole, chance(whole, 70) ? WHOLE_HUNG : WHOLE_DEAD, false);
+    run_for(whole, 15, 15);
+}
+
+/* ---- failures that only a check through the address sees */
+
+static void choose_address_check(struct whole *whole)
+{
+    choose_plain(whole);
+    whole->profile.is_active_only[0] = !whole->profile.is_spread[0] && chance(whole, 30);
+    whole->profile.has_address_checks = true;
+}
+
+static void run_black_hole(struct whole *whole, struct whole_node *holder)
+{
+    ailments_of(whole)->drops_large[holder->index] = true;
+    run_for(whole, 50, 50);
+}
+
+static void run_black_holes(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        ailments_of(whole)->drops_large[n] = true;
+    whole_clients_await_notice(whole);
+    run_for(whole, 20, 20);
+}
+
+/* ---- faults between controllers and nodes, which clients do not share */
+
+/* The address stays without a lease, and SSH often returns before the next check runs. */
+static void choose_link(struct whole *whole)
+{
+    whole->profile.is_kept = true;
+    whole->health->interval_ms = 5000;
+}
+
+static void run_link(struct whole *whole, struct whole_node *holder)
+{
+    for (int i = 0; i < 3; i++) {
+        whole_cut_off(holder, true);
+        run_for(whole, 10, 20);
+        whole_heal_racks(whole);
+        run_for(whole, 15, 15);
+    }
+}
+
+static void choose_switch(struct whole *whole)
+{
+    struct whole_profile *p = &whole->profile;
+    p->nodes = 3;
+    p->is_kept = p->has_fences = p->has_node_checks = p->has_switch = true;
+    whole->health->has_pings = true;
+}
+
+static void run_switch(struct whole *whole, struct whole_node *holder)
+{
+    whole_node_crash(&whole->nodes[2]);
+    whole_cut_off(holder, true);
+    whole_clients_await_notice(whole);
+    run_for(whole, 0, 10);
+    whole_node_boot(&whole->nodes[2]);
+    whole_heal_racks(whole);
+    run_for(whole, 15, 15);
+}
+
+/* Without ephor-node, no promise bridges a late line. */
+static void choose_lossy_ssh(struct whole *whole)
+{
+    choose_two(whole);
+    whole->profile.programs = 0;
+    whole->profile.failback_auto = false;
+}
+
+static void run_lossy_ssh(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        whole->nodes[n].ssh_loss_percent = 30;
+    run_for(whole, 300, 300);
+    if (whole->health->clients.futile_moves > 3)
+        whole_clients_await_notice(whole);
+}
+
+/* ---- the list */
+
+static const struct situation {
+    const char *name;
+    void (*choose)(struct whole *whole);
+    void (*run)(struct whole *whole, struct whole_node *holder);
+    struct whole_terms terms;
+} situations[] = {
+    {"rare_errors", choose_plain, run_rare_errors, {0}},
+    {"certificate", choose_plain, run_certificate, {0}},
+    {"typo", choose_typo, run_typo, {0}},
+    {"changed_check", choose_typo, run_changed_check, {0}},
+    {"unmeasured", choose_plain, run_unmeasured, {0}},
+    {"bad_member", choose_plain, run_bad_member, {.help_s = 120}},
+    {"bad_members", choose_plain, run_bad_members, {0}},
+    {"overload", choose_two, run_overload, {.futile_moves = 1}},
+    {"bad_vantage", choose_plain, run_bad_vantage, {0}},
+    {"backend", choose_plain, run_backend, {.futile_restarts = 1}},
+    {"dependency", choose_dependency, run_dependency, {0}},
+    {"all_hang", choose_two, run_all_hang, {0}},
+    {"black_hole", choose_address_check, run_black_hole, {.help_s = 20}},
+    {"black_holes", choose_address_check, run_black_holes, {.futile_moves = 1}},
+    {"link_returns", choose_link, run_link, {0}},
+    {"dead_switch", choose_switch, run_switch, {0}},
+    {"lossy_ssh", choose_lossy_ssh, run_lossy_ssh, {.futile_moves = 6, .lost_s = 30}},
+};
+
+static const struct situation *situation_of(const struct whole *whole)
+{
+    return &situations[whole->world->seed % (sizeof(situations) / sizeof(situations[0]))];
+}
+
+void whole_situation_choose(struct whole *whole)
+{
+    struct whole_profile *p = &whole->profile;
+    whole_profile_quiet(whole);
+    whole->health = whole_alloc(whole, sizeof(*whole->health));
+    whole->health->has_pings = chance(whole, 50);
+    p->nodes = (int32_t)between(whole, 2, 3);
+    p->fall = 3;
+    p->has_restart = p->confirm = true;
+    p->has_node_checks = chance(whole, 50);
+    p->failback_auto = chance(whole, 30);
+    p->placement = chance(whole, 50) ? PLACEMENT_SEVERAL : PLACEMENT_FIXED;
+    situation_of(whole)->choose(whole);
+}
+
+void whole_situation_run(struct whole *whole)
+{
+    const struct situation *situation = situation_of(whole);
+    whole_get_well(whole);
+    if (whole->world->violated != NULL)
+        return;
+    struct whole_node *holder = whole_clients_begin(whole, situation->name, situation->terms);
+    run_for(whole, 8, 10); /* The nodes no longer count as just returned. */
+    whole_trace(whole, "the situation %s begins on %s", situation->name, holder->name);
+    situation->run(whole, holder);
+    whole_clients_end(whole);
+}
