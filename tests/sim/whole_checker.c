@@ -46,7 +46,8 @@ static void answer(struct run *run)
     if (run->next != NULL)
         run->next->place = run->place;
     if (!run->is_canceled)
-        whole_check_observed(run->controller, run->number, (uint8_t)observation_vote(&run->observation));
+        whole_check_observed(run->controller, run->number,
+                             (uint8_t)observation_vote(&run->observation));
     run->base.cb(run->base.data, &run->observation);
     run->next = checker->spare;
     checker->spare = run;
@@ -72,7 +73,8 @@ static bool plays_its_part(const struct whole *whole, const struct whole_node *n
            whole->profile.is_observed[service] || !whole_check_is_active(whole, service, node);
 }
 
-/* An id is "s1/n2/c", "node/n2/c" or "vip/v1/c". All services of a crowd fare like the first one. */
+/* An id is "s1/n2/c", "node/n2/c" or "vip/v1/c". All services of a crowd fare like the first one.
+ */
 static int32_t service_of(const struct whole *whole, const char *id)
 {
     if (id[0] == 'v')
@@ -87,12 +89,14 @@ static void look(struct run *run, const Ephor__Check *check)
     const char *id = check->id;
     bool is_node = id[0] == 'n';
     int32_t service = service_of(whole, id);
-    const struct whole_node *node = id[0] == 'v' ? whole_server_of(whole, id[5] - '1') : whole_node_of(whole, strchr(id, '/') + 1);
+    const struct whole_node *node = id[0] == 'v' ? whole_server_of(whole, id[5] - '1')
+                                                 : whole_node_of(whole, strchr(id, '/') + 1);
     enum whole_service_state state = is_node || node == NULL ? WHOLE_RUNS : node->services[service];
     bool answers = node != NULL && is_reached(run->controller, node);
     o->duration_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
     o->state = EPHOR__STATE__STATE_CRITICAL;
-    if (whole->health != NULL && node != NULL && whole->health->ailments[service].is_unmeasured[node->index]) {
+    if (whole->health != NULL && node != NULL &&
+        whole->health->ailments[service].is_unmeasured[node->index]) {
         o->state = EPHOR__STATE__STATE_UNKNOWN;
         text_copy(o->reason, sizeof(o->reason), "resolve");
     } else if (!answers && whole->profile.has_remote_checks) {
@@ -141,7 +145,8 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
     run->controller = process->controller;
     run->number = number_of(process->whole, check->id);
     look(run, check);
-    run->call = whole_call_in(process->whole, run->observation.duration_us, process, NULL, on_answer, run);
+    run->call =
+        whole_call_in(process->whole, run->observation.duration_us, process, NULL, on_answer, run);
     run->next = checker->runs;
     run->place = &checker->runs;
     if (run->next != NULL)

@@ -122,8 +122,8 @@ void whole_gray_choose(struct whole *whole)
     whole->health->interval_ms = 500;
     p->has_changing_members = false;
     p->has_address_checks = sim_percent(random, 50);
-    if (p->services > 1 && p->tie == DEPENDENCY_NONE && !p->is_observed[0] &&
-        p->capacity == 0 && sim_percent(random, 50))
+    if (p->services > 1 && p->tie == DEPENDENCY_NONE && !p->is_observed[0] && p->capacity == 0 &&
+        sim_percent(random, 50))
         p->tie = DEPENDENCY_INHIBITED_BY;
 }
 

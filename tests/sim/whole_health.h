@@ -25,7 +25,7 @@ struct whole_terms { /* What Ephor cannot avoid in a situation, because it has t
     int64_t help_s; /* until clients have the best member; 0: as after a clean failure */
 };
 
-struct whole_clients { /* They use the last service. */
+struct whole_clients {     /* They use the last service. */
     const char *situation; /* NULL: Nothing is judged. */
     struct whole_terms terms;
     const struct whole_node *first, *last; /* of the nodes that had the address */

@@ -66,8 +66,9 @@ bool whole_receiver_is_due(struct whole *whole, struct notify_problems *problems
     if (leader == NULL)
         return false;
     struct process *before = whole_enter(&leader->quorum);
-    bool has_problems = view_init_large(&view, feed_of(leader), now_wall_ms(), ROWS_MAX) == ERR_OK &&
-                        notify_problems_init(problems, &view, &earlier);
+    bool has_problems =
+        view_init_large(&view, feed_of(leader), now_wall_ms(), ROWS_MAX) == ERR_OK &&
+        notify_problems_init(problems, &view, &earlier);
     PRE(has_problems);
     bool result = is_due(whole, &view, problems);
     notify_problems_close(&earlier);

@@ -263,8 +263,12 @@ static const struct sim_total sites_totals[] = {TOTAL(moves, true),       TOTAL(
                                                 TOTAL(fences, true),      TOTAL(live_ms, true)};
 static const struct sim_total discovery_totals[] = {TOTAL(removals, true), TOTAL(moves, true),
                                                     TOTAL(live_ms, true)};
-static const struct sim_total health_totals[] = {TOTAL(moves, true), TOTAL(trials, true), TOTAL(restarts, true), TOTAL(notified, true), TOTAL(live_ms, true)};
-static const struct sim_total gray_totals[] = {TOTAL(moves, true), TOTAL(trials, true), TOTAL(restarts, true), TOTAL(fences, true), TOTAL(live_ms, true)};
+static const struct sim_total health_totals[] = {TOTAL(moves, true), TOTAL(trials, true),
+                                                 TOTAL(restarts, true), TOTAL(notified, true),
+                                                 TOTAL(live_ms, true)};
+static const struct sim_total gray_totals[] = {TOTAL(moves, true), TOTAL(trials, true),
+                                               TOTAL(restarts, true), TOTAL(fences, true),
+                                               TOTAL(live_ms, true)};
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
@@ -314,7 +318,8 @@ static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted =
                                          .next = &pair};
 static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &removal};
 static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
-static const struct sim_suite health = {SUITE(health, health), .is_scripted = true, .next = &drills};
+static const struct sim_suite health = {SUITE(health, health), .is_scripted = true,
+                                        .next = &drills};
 static const struct sim_suite gray = {SUITE(gray, gray), .next = &health};
 static const struct sim_suite databases = {SUITE(databases, databases), .next = &gray};
 static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};

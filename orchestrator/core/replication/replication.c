@@ -182,7 +182,8 @@ static void store_seen(const struct core *core, struct replication *r,
     if (position_parse(report->written, &written) != NULL)
         return;
     bool is_undated = core->rules >= RULES_HEALTH && read_ms < r->promoted_ms &&
-                      (r->is_undated || (r->seen_ms == r->promoted_ms && position_missing(&r->floor, &r->seen) == 0));
+                      (r->is_undated || (r->seen_ms == r->promoted_ms &&
+                                         position_missing(&r->floor, &r->seen) == 0));
     if (read_ms < r->seen_ms && is_newer_than_it_seems(core, r, &written))
         read_ms = r->seen_ms;
     if (read_ms < r->seen_ms)
