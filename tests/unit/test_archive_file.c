@@ -526,7 +526,7 @@ TEST(only_the_latest_removed_objects_are_kept)
     open_file(&(struct archive_limits){usual.keep_ms, usual.keep_results_ms, 16 << 20});
     begin_batch();
     add_change(START, PAST_GONE, false);
-    buf_append(&batch->changes, &(struct batch_change){NODE, START, 0, PAST_GONE, false},
+    buf_append(&batch->changes, &(struct batch_change){NODE, START, 0, PAST_GONE, false, 0},
                sizeof(struct batch_change));
     batch->runs_from_s = START / 1000;
     for (uint32_t i = 100; i < 1100; i++) {

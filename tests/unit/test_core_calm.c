@@ -173,6 +173,7 @@ TEST(test_rule_31_a_node_behind_a_dead_switch_is_not_switched_off)
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_STEADY);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_IDLE);
     bench_say(&b, 1, SWITCH_CHECK, STATE_OK); /* it is n1 itself after all */
+    bench_wait(&b, 15000);
     ck_assert_int_eq(core_node(b.core, 0)->fence, FENCE_RUNNING);
 }
 

@@ -1,5 +1,6 @@
 /* What happened to services is the same on every controller: availability, moves and incidents.
  * Each controller has an archive with a file of its own. The clock is that of the facts. */
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/status/archive/archive_file.h"
 #include "orchestrator/status/archive/archive_memory.h"
@@ -601,7 +602,7 @@ TEST(an_incident_ends_when_the_backend_returns, ALONE, .rows = 2)
 {
     play.feed.machine.core->rules = _i == 0 ? RULES_HEALTH : RULES_HEALTH - 1;
     play.at_ms += MINUTE_MS;
-    play_request(&play, EPHOR__VERB__PAUSE_OBJECT, "web", "n2");
+    play_reach(&play, "n2", false, "silent");
     play_opinion(&play, WEB_ON_N1, STATE_CRITICAL, "HTTP 503");
     for (int minute = 0; minute < 3; minute++) {
         while (play_outcome(&play, RESULT_FAILED))
@@ -621,7 +622,7 @@ TEST(an_incident_lasts_while_the_address_is_gone, ALONE)
     play.at_ms += MINUTE_MS;
     play_request(&play, EPHOR__VERB__PAUSE, "", "");
     play_reach(&play, "n1", false, "silent");
-    play.at_ms += LEASE_MS;
+    play.at_ms = vip_expiry_ms(play.feed.machine.core, core_vip(play.feed.machine.core, 0));
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
     play.at_ms += 68000;
     play_request(&play, EPHOR__VERB__RESUME, "", "");
@@ -637,7 +638,6 @@ TEST(an_automatic_move_is_an_incident, ALONE, .rows = 2)
     play_request(&play, EPHOR__VERB__MAINTENANCE_OFF, "", "n1");
     play_request(&play, EPHOR__VERB__FAILOVER, "web", "n1");
     ck_assert(play.feed.effects->is_accepted);
-    work();
     ck_assert_str_eq(assert_one_incident(0)->end, "is active on n2");
 }
 
