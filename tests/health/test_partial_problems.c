@@ -8,6 +8,7 @@ static struct play play;
 static void set_up(void)
 {
     play_open_well(&play);
+    play.feed.machine.core->rules = RULES_HEALTH;
 }
 
 static void tear_down(void)
@@ -33,7 +34,7 @@ static void report(uint32_t check, enum state state, uint32_t percent, enum caus
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes[] = {&change};
     change.check = check;
     change.state = (Ephor__State)state;
-    change.cause = state == STATE_OK ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_SILENT;
+    change.cause = state != STATE_CRITICAL ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_SILENT;
     change.failing = FAILING_PARTLY;
     change.failing_percent = percent;
     change.failure_cause = cause;

@@ -103,10 +103,12 @@ static void look_for_beginning(struct window *w)
         w->failing = FAILING_SUSPECT;
 }
 
-/* The fault is over after a calm that would be very unlikely if it went on. */
-static bool is_over(struct failures f)
+/* The fault is over after a calm that would be very unlikely if it went on. The share
+ * predicts the gaps between random errors; outages come in longer episodes. */
+static bool is_over(const struct window *w, struct failures f)
 {
     return f.count == 0 || (f.episodes >= EPISODES_MIN && f.newest >= CALM_MIN &&
+                            f.newest * w->percent >= CALM_GAPS * 100 &&
                             f.newest * (f.episodes - 1) >= CALM_GAPS * (f.oldest - f.newest));
 }
 
@@ -114,7 +116,7 @@ static bool is_over(struct failures f)
 static void follow_share(struct window *w, bool has_failed, bool has_filled)
 {
     struct failures f = count_failures(w, w->length);
-    if (is_over(f)) {
+    if (is_over(w, f)) {
         forget_share(w);
         return;
     }
