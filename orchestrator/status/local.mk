@@ -34,6 +34,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/context.c orchestrator/status/context.h \
 	orchestrator/status/view/counts.c orchestrator/status/view/counts.h \
 	orchestrator/status/view/feed.c orchestrator/status/view/feed.h \
+	orchestrator/status/view/feed_queries.c \
 	orchestrator/status/view/failed_actions.c orchestrator/status/view/failed_actions.h \
 	orchestrator/status/view/findings.c orchestrator/status/view/findings.h \
 	orchestrator/status/view/headline.c \

@@ -2,28 +2,16 @@
  * rest of the status process does not run. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/status/archive/archive.h"
-#include "orchestrator/status/view/forecasts.h"
 #include "orchestrator/sys/now.h"
 #include "tests/sim/whole_health.h"
 
 enum { AFTER_MS = 30000, ROWS_MAX = 32 };
 
-/* History and forecasts need the real event loop, so these keep them from being linked. */
+/* The archive needs the real event loop, so this keeps it from being linked. */
 int64_t archive_lead_ms(const struct archive *archive)
 {
     PRE(archive == NULL);
     return 0;
-}
-
-struct forecasts *forecasts_new(const struct feed *feed)
-{
-    (void)feed;
-    return NULL;
-}
-
-void forecasts_free(struct forecasts *forecasts)
-{
-    PRE(forecasts == NULL);
 }
 
 /* It borrows the machine, and so is valid only until the next event. */

@@ -136,6 +136,9 @@ const struct reply *feed_reply(const struct feed *feed, uint64_t index);
 /* The actor's channel to a node of the state; NULL if it said nothing. */
 const struct channel *feed_channel(const struct feed *feed, int32_t node);
 
+/* Finds it by name, and first tries the given place in the list. */
+struct channel *feed_find_channel(const struct feed *feed, uint32_t hint, const char *node);
+
 /* A policy that was adopted under rules before 16 has no labels, so those of the file stand in. */
 static inline const struct label_index *feed_labels(const struct feed *feed)
 {

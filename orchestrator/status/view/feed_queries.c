@@ -1,0 +1,39 @@
+/* Reads the feed. Unlike feed.c, this needs neither the archive nor an event loop. */
+#include "orchestrator/status/view/feed.h"
+
+#include <string.h>
+
+bool feed_is_fresh(const struct feed *feed)
+{
+    return feed->is_linked && feed->is_fed && feed->trouble[0] == '\0' && feed->state != NULL &&
+           (feed->is_leading || feed->state->leader != 0);
+}
+
+const char *feed_leader(const struct feed *feed)
+{
+    const struct core *core = feed->machine.core;
+    return !feed_is_fresh(feed) || core == NULL || core->leader == 0 ? NULL : core->leader_name;
+}
+
+const struct reply *feed_reply(const struct feed *feed, uint64_t index)
+{
+    for (uint32_t i = 0; i < REPLIES_MAX; i++)
+        if (feed->replies[i].index == index && index > 0)
+            return &feed->replies[i];
+    return NULL;
+}
+
+struct channel *feed_find_channel(const struct feed *feed, uint32_t hint, const char *node)
+{
+    for (uint32_t n = 0; n < feed->channel_count; n++) { /* mostly in the policy's order */
+        struct channel *channel = &feed->channels[(hint + n) % feed->channel_count];
+        if (strcmp(channel->node, node) == 0)
+            return channel;
+    }
+    return NULL;
+}
+
+const struct channel *feed_channel(const struct feed *feed, int32_t node)
+{
+    return feed_find_channel(feed, (uint32_t)node, core_node(feed->machine.core, node)->name);
+}
