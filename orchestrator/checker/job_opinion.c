@@ -239,7 +239,7 @@ static bool may_abstain(const struct job *job)
 {
     if (!job->is_known || job->opinion == STATE_OK)
         return true;
-    return job->report.cause == CAUSE_WRONG &&
+    return job->report.cause == CAUSE_WRONG && job->state != STATE_UNKNOWN &&
            !(job->opinion == STATE_CRITICAL && job->check->failover);
 }
 

@@ -104,7 +104,7 @@ def test_values():
 def test_tables():
     expect(PORT, TABLE + login(), "ok ..: port1 is 1, port3 is 3, port4 is 4, port5 is 5 and 145 more")
     expect(PORT, f'{TABLE} warning = "148"; critical = "149";', "critical .threshold.: port150 is 150.*; port149 is")
-    expect(PORT, f'{TABLE} critical = "1";', "critical .threshold.: port3 is 3.*; and 139 more; ")
+    expect(PORT, f'{TABLE} critical = "1";', "critical .threshold.: port3 is 3.*; and 138 more; ")
     expect(PORT, f'{TABLE} rows = [ "port1", "port2" ];', "unknown .no-data.: port2 is without a value")
     expect(PORT, f'{TABLE} rows = [ "port1", "port2" ]; no_data = "ok";', "ok ..: port1 is 1 ")
     expect(PORT, f'{TABLE} rows = [ "port9", "gone" ]; no_data = "warning";', "warning .no-data.*'gone'")
