@@ -102,9 +102,11 @@ Ephor__Cause cause_of(const struct observation *o)
 
 static enum resource resource_of_figure(const Ephor__Check *check)
 {
-    static const char *const types[RESOURCE_COUNT] = {
-        [RESOURCE_DISK] = "disk", [RESOURCE_MEMORY] = "memory", [RESOURCE_LOAD] = "load",
-        [RESOURCE_PROCESSES] = "process", [RESOURCE_FILE] = "file"};
+    static const char *const types[RESOURCE_COUNT] = {[RESOURCE_DISK] = "disk",
+                                                      [RESOURCE_MEMORY] = "memory",
+                                                      [RESOURCE_LOAD] = "load",
+                                                      [RESOURCE_PROCESSES] = "process",
+                                                      [RESOURCE_FILE] = "file"};
     for (enum resource resource = 0; resource < RESOURCE_COUNT && check->n_argv > 0; resource++)
         if (types[resource] != NULL && strcmp(check->argv[0], types[resource]) == 0)
             return resource;

@@ -28,7 +28,7 @@ struct observation {
     char output[RESULTS_OUTPUT_SIZE];     /* valid UTF-8; the first line is the summary */
     char perfdata[RESULTS_PERFDATA_SIZE]; /* whole items only */
     bool is_truncated;
-    bool serves; /* It is CRITICAL for a reason that does not keep clients from being served. */
+    bool serves;   /* It is CRITICAL for a reason that does not keep clients from being served. */
     bool abstains; /* It is UNKNOWN only until further runs complete the measurement. */
     uint8_t session_cause; /* Ephor__Cause: why the node of a remote check could not be asked */
     uint8_t packets, lost_packets; /* of a ping; 0 for other checks */

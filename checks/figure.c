@@ -19,7 +19,7 @@ struct figures { /* while one answer is judged */
     const Ephor__Check *check;
     const char *rest; /* of the answer */
     struct observation *o;
-    bool has_dropped; /* Some figures did not fit into the performance data. */
+    bool has_dropped;   /* Some figures did not fit into the performance data. */
     Ephor__State state; /* of the item at hand */
     char text[RESULTS_OUTPUT_SIZE];
     char texts[EPHOR__STATE__STATE_UNKNOWN + 1][RESULTS_OUTPUT_SIZE]; /* of the others, by state */

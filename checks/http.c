@@ -37,8 +37,8 @@ static const int64_t DAY_MS = 86400000;
 struct http_run {
     struct check_run *run;
     struct http_call *call;
-    struct http_call *repetition; /* of that call, on a new connection */
-    struct timer *patience; /* with a kept connection; NULL without keepalive */
+    struct http_call *repetition;  /* of that call, on a new connection */
+    struct timer *patience;        /* with a kept connection; NULL without keepalive */
     int64_t asked_us, repeated_us; /* when these two calls began */
     int64_t timeout_ms, end_us;
     int64_t warning_days, critical_days; /* 0 = do not look */
@@ -502,7 +502,8 @@ static struct http_run *http_new(struct check_run *run, const Ephor__Check *chec
         http->session = http_session_new(steps, user, http->password);
     if (check->keepalive)
         http->patience = timer_new(run->context->loop, on_patience, http);
-    if ((steps[0] == '\0' || http->session != NULL) && (!check->keepalive || http->patience != NULL))
+    if ((steps[0] == '\0' || http->session != NULL) &&
+        (!check->keepalive || http->patience != NULL))
         return http;
     http_free(http);
     return NULL;

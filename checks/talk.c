@@ -411,9 +411,9 @@ static void keep_settings(struct talk_run *t, const Ephor__Check *check, char *a
 static struct talk_run *talk_new(struct check_run *run, const Ephor__Check *check,
                                  const struct ephor_kind *kind)
 {
-    static const struct ephor_talk_ops ops = {talk_setting, on_send, on_secure,     on_measure,
-                                              talk_end,     on_now,  on_reconnect,  on_watch,
-                                              on_random,    on_keep, on_certificate, on_item, on_serves, on_abstain};
+    static const struct ephor_talk_ops ops = {
+        talk_setting, on_send,   on_secure, on_measure,     talk_end, on_now,    on_reconnect,
+        on_watch,     on_random, on_keep,   on_certificate, on_item,  on_serves, on_abstain};
     struct talk_run *t = calloc(1, sizeof(*t) + kind->own_size + texts_size(check));
     if (t == NULL)
         return NULL;

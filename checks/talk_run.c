@@ -117,9 +117,9 @@ static void report_violations(struct talk_run *t, const char *text)
     unsigned omitted = t->critical.omitted + t->warning.omitted;
     if (omitted > 0)
         text_format(more, sizeof(more), "and %u more; ", omitted);
-    check_set_result(t->run,
-                     t->critical.count > 0 ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_WARNING,
-                     "threshold", "%s%s%s%s", t->critical.text, t->warning.text, more, text);
+    check_set_result(
+        t->run, t->critical.count > 0 ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_WARNING,
+        "threshold", "%s%s%s%s", t->critical.text, t->warning.text, more, text);
 }
 
 void talk_end(struct ephor_talk *talk, enum ephor_state state, const char *reason, const char *text)

@@ -45,7 +45,7 @@ struct talk_run {
     unsigned connections;
     int64_t interval_ms;
     uint64_t id_hash;
-    bool has_asked;                  /* a request of HTTP is under way */
+    bool has_asked; /* a request of HTTP is under way */
     bool serves, abstains;
     struct violations critical, warning;
     struct stream_times times;

@@ -57,9 +57,9 @@ static void on_ssh_close(void *data, int err, const char *text)
     else if (err != ERR_AGAIN)
         node->refusal[0] = '\0';
     text_copy_words(why, sizeof(why), node->refusal[0] != '\0' ? node->refusal : text);
-    node->silence = err == ERR_UNREACHABLE ? EPHOR__CAUSE__CAUSE_UNREACHABLE
+    node->silence = err == ERR_UNREACHABLE          ? EPHOR__CAUSE__CAUSE_UNREACHABLE
                     : ssh_was_unanswered(node->ssh) ? EPHOR__CAUSE__CAUSE_SILENT
-                    : EPHOR__CAUSE__CAUSE_NONE;
+                                                    : EPHOR__CAUSE__CAUSE_NONE;
     node_lost(node, why);
 }
 

@@ -22,13 +22,13 @@ struct remote_check {
     uint64_t number, question;
     const Ephor__Check *check; /* of the policy in force; NULL when it was begun */
     int64_t timeout_ms, begun_us;
-    int64_t due_ms;   /* to begin or, if begun, to end */
-    uint32_t line;    /* its number on the node; 0: not begun */
-    bool is_told;     /* the checker has its answer */
-    bool is_ended;    /* the command; its output may still come */
-    uint32_t status;  /* with is_ended */
-    bool was_cut_off; /* with is_ended: by the time limit on the node */
-    bool is_plugin;   /* of a checker: its output is text for people */
+    int64_t due_ms;       /* to begin or, if begun, to end */
+    uint32_t line;        /* its number on the node; 0: not begun */
+    bool is_told;         /* the checker has its answer */
+    bool is_ended;        /* the command; its output may still come */
+    uint32_t status;      /* with is_ended */
+    bool was_cut_off;     /* with is_ended: by the time limit on the node */
+    bool is_plugin;       /* of a checker: its output is text for people */
     Ephor__Cause silence; /* of its node, if it cannot be asked */
     struct buf out, err;
     size_t member;            /* of a resource agent, by number in the policy */

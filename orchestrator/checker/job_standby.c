@@ -35,8 +35,8 @@ static void receive(struct jobs *jobs, struct job *job, uint32_t origin,
 /* The hash, because the sender may follow another policy, in which the number is another check. */
 static bool is_expected(const struct job *job, uint32_t origin, const Ephor__RelayedResult *result)
 {
-    return job != NULL && job->duty == DUTY_STANDBY && job->item.hash == result->hash && !job_needs_readings(job) &&
-           (origin <= CONTROLLERS_MAX || job->check->auto_observers) &&
+    return job != NULL && job->duty == DUTY_STANDBY && job->item.hash == result->hash &&
+           !job_needs_readings(job) && (origin <= CONTROLLERS_MAX || job->check->auto_observers) &&
            result->started_wall_ms > 0 && result->started_wall_ms <= TIME_MAX_MS;
 }
 

@@ -184,8 +184,8 @@ static void next_for_limit(const struct check_more *more, const char *where,
     static const char *const steps[RESOURCE_COUNT] = {
         [RESOURCE_MEMORY] = N_("find what uses the memory: 'ps -eo rss,args --sort=-rss | head'"),
         [RESOURCE_LOAD] = N_("find what causes the load: 'top', 'vmstat 1'"),
-        [RESOURCE_PROCESSES] =
-         N_("check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'"),
+        [RESOURCE_PROCESSES] = N_(
+            "check why the process is missing or runs too often: 'ps -ef', 'systemctl --failed'"),
         [RESOURCE_FILE] = N_("check the job that writes this file"),
         [RESOURCE_TREND] = N_("find what makes this value grow; its graph shows since when"),
     };

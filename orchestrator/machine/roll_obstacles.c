@@ -3,13 +3,13 @@
 #include "orchestrator/machine/roll_obstacles.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 static const struct service *service_of(const struct core *core, int32_t member)
@@ -325,7 +325,8 @@ static bool has_failed_check(const struct core *core, int32_t first, int64_t sin
         const struct check *check = core_check(core, i);
         /* A certificate that expires soon is reported again after each restart. */
         bool serves = health_of_check(core, i).serving == SERVING_YES;
-        if (check->is_known && is_bad(check->verdict) && !(check->is_urgent && serves) && check->since_ms >= since_ms)
+        if (check->is_known && is_bad(check->verdict) && !(check->is_urgent && serves) &&
+            check->since_ms >= since_ms)
             return roll_because(why, "%s is %s: %s", core_check_id(core, check),
                                 state_name((enum state)check->verdict),
                                 core_check_more(core, check)->text);

@@ -185,9 +185,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct ephor_talk_ops ops = {setting,   on_send, on_secure,    on_measure,
-                                              on_end,    on_now,  on_reconnect, NULL,
-                                              on_random, on_keep, NULL, on_item, on_mark, on_mark};
+    static const struct ephor_talk_ops ops = {setting, on_send,      on_secure, on_measure, on_end,
+                                              on_now,  on_reconnect, NULL,      on_random,  on_keep,
+                                              NULL,    on_item,      on_mark,   on_mark};
     if (size < 2)
         return 0;
     size_t used;

@@ -18,8 +18,10 @@ static Ephor__Check check = EPHOR__CHECK__INIT;
 static const struct observation good = {.state = EPHOR__STATE__STATE_OK};
 static const struct observation warning = {.state = EPHOR__STATE__STATE_WARNING};
 static const struct observation urgent = {.state = EPHOR__STATE__STATE_CRITICAL, .serves = true};
-static const struct observation high = {.state = EPHOR__STATE__STATE_CRITICAL, .reason = "threshold"};
-static const struct observation silent = {.state = EPHOR__STATE__STATE_CRITICAL, .reason = "timeout"};
+static const struct observation high = {.state = EPHOR__STATE__STATE_CRITICAL,
+                                        .reason = "threshold"};
+static const struct observation silent = {.state = EPHOR__STATE__STATE_CRITICAL,
+                                          .reason = "timeout"};
 static const struct observation pending = {.state = EPHOR__STATE__STATE_UNKNOWN, .abstains = true};
 
 static void set_up(void)
@@ -137,9 +139,10 @@ TEST(the_worst_file_system_comes_first)
 {
     static char words[][20] = {"disk", "/", "/var", "/srv", "warning=80", "inodes_critical=30"};
     static char *list[] = {words[0], words[1], words[2], words[3], words[4], words[5]};
-    struct exec_result answer = {.err = "", .out = "1024 100 90 90 0 0 /\n"
-        "1024 100 15 15 0 0 /var\n"
-        "1024 100 50 50 10 6 /srv\n"};
+    struct exec_result answer = {.err = "",
+                                 .out = "1024 100 90 90 0 0 /\n"
+                                        "1024 100 15 15 0 0 /var\n"
+                                        "1024 100 50 50 10 6 /srv\n"};
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
     struct observation o = good;
     check.kind = EPHOR__CHECK_KIND__NODE_FIGURE;

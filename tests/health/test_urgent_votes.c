@@ -11,8 +11,12 @@ static struct draft draft;
 
 static void announce(uint32_t seat, uint32_t rules)
 {
-    bench_take(&b, (struct fact){.kind = FACT_PRESENCE,
-                                 .presence = {.controller = seat, .is_there = true, .run = seat, .rules = rules, .text = ""}});
+    bench_take(
+        &b,
+        (struct fact){
+            .kind = FACT_PRESENCE,
+            .presence = {
+                .controller = seat, .is_there = true, .run = seat, .rules = rules, .text = ""}});
 }
 
 /* The third controller supports only these rules. */
@@ -62,7 +66,10 @@ static void vote(uint32_t check, const char *letters)
     for (uint32_t i = 0; letters[i] != '\0'; i++) {
         bool is_urgent = letters[i] == 'u';
         const char text[] = {letters[i], '\0'}, *state = strchr(states, is_urgent ? 'w' : text[0]);
-        report(i + 1, (struct opinion_change){.check = check, .state = (enum state)(state - states), .is_urgent = is_urgent, .text = text});
+        report(i + 1, (struct opinion_change){.check = check,
+                                              .state = (enum state)(state - states),
+                                              .is_urgent = is_urgent,
+                                              .text = text});
     }
 }
 
@@ -71,7 +78,8 @@ static void count_observers(uint32_t warnings, uint32_t urgent)
     struct census_change change =
         bench_census_change(0, &(struct crowd){.watchers = warnings, .warning = warnings});
     change.urgent = urgent;
-    bench_take(&b, (struct fact){.kind = FACT_CENSUS, .census = {b.core->policy_index, &change, 1}});
+    bench_take(&b,
+               (struct fact){.kind = FACT_CENSUS, .census = {b.core->policy_index, &change, 1}});
 }
 
 static const struct check_more *more(void)
@@ -79,9 +87,9 @@ static const struct check_more *more(void)
     return core_check_more(b.core, core_check(b.core, 0));
 }
 
-#define ASSERT_CHECK(state, serves) \
-    do { \
-        ck_assert_int_eq(core_check(b.core, 0)->verdict, state); \
+#define ASSERT_CHECK(state, serves)                                   \
+    do {                                                              \
+        ck_assert_int_eq(core_check(b.core, 0)->verdict, state);      \
         ck_assert_int_eq(health_of_check(b.core, 0).serving, serves); \
     } while (0)
 
@@ -101,8 +109,8 @@ static const struct {
     enum state verdict;
     enum serving serving;
 } ballots[] = {
-    {"uoo", "", STATE_OK, SERVING_YES}, {"uuo", "u", STATE_CRITICAL, SERVING_YES},
-    {"wwu", "w", STATE_WARNING, SERVING_YES}, {"uuw", "u", STATE_CRITICAL, SERVING_YES},
+    {"uoo", "", STATE_OK, SERVING_YES},        {"uuo", "u", STATE_CRITICAL, SERVING_YES},
+    {"wwu", "w", STATE_WARNING, SERVING_YES},  {"uuw", "u", STATE_CRITICAL, SERVING_YES},
     {"uuc", "u", STATE_CRITICAL, SERVING_YES}, {"cwu", "u", STATE_CRITICAL, SERVING_YES},
     {"ccu", "c", STATE_CRITICAL, SERVING_NO},
 };
@@ -116,7 +124,8 @@ TEST(a_majority_decides_about_urgency_and_serving, .rows = COUNT_OF(ballots))
 
 TEST(one_urgent_result_each_is_not_enough_for_fall)
 {
-    struct opinion_change doubt = {.suspect = STATE_WARNING, .attempts = 1, .is_urgent = true, .text = ""};
+    struct opinion_change doubt = {
+        .suspect = STATE_WARNING, .attempts = 1, .is_urgent = true, .text = ""};
     core_check(b.core, 0)->confirm = true;
     core_check(b.core, 0)->fall = 3;
     report(1, doubt);
@@ -163,7 +172,11 @@ TEST(earlier_rules_ignore_what_earlier_releases_cannot_read, .setup = set_up_mix
 {
     vote(0, "uuc");
     count_observers(2, 2);
-    report(1, (struct opinion_change){.state = STATE_WARNING, .is_urgent = true, .resource = RESOURCE_DISK, .offender_size = 1, .text = "/"});
+    report(1, (struct opinion_change){.state = STATE_WARNING,
+                                      .is_urgent = true,
+                                      .resource = RESOURCE_DISK,
+                                      .offender_size = 1,
+                                      .text = "/"});
     ASSERT_CHECK(STATE_WARNING, SERVING_YES);
     ck_assert_str_eq(more()->text, "/");
     ck_assert(!core_opinion(b.core, core_check(b.core, 0), 1)->is_urgent);
@@ -186,7 +199,11 @@ static struct diagnosis diagnose_result(const char *text, uint32_t resource, uin
 {
     struct diagnosis diagnosis;
     for (uint32_t seat = 1; seat <= 3; seat++)
-        report(seat, (struct opinion_change){.state = STATE_WARNING, .cause = CAUSE_WRONG, .resource = resource, .offender_size = offender_size, .text = text});
+        report(seat, (struct opinion_change){.state = STATE_WARNING,
+                                             .cause = CAUSE_WRONG,
+                                             .resource = resource,
+                                             .offender_size = offender_size,
+                                             .text = text});
     restore_snapshot();
     diagnose_check(b.core, 0, &diagnosis);
     return diagnosis;

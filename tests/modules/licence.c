@@ -19,6 +19,7 @@ const struct ephor_kind *ephor_kind(void);
 
 const struct ephor_kind *ephor_kind(void)
 {
-    static const struct ephor_kind kind = {.api = EPHOR_CHECK_API, .name = "licence", .begin = begin, .take = take};
+    static const struct ephor_kind kind = {
+        .api = EPHOR_CHECK_API, .name = "licence", .begin = begin, .take = take};
     return &kind;
 }

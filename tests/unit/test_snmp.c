@@ -80,7 +80,8 @@ static void on_measure(struct ephor_talk *talk, const char *label, double value,
     (void)talk, (void)label, (void)value, (void)unit, (void)warning, (void)critical;
 }
 
-static void on_end(struct ephor_talk *talk, enum ephor_state state, const char *reason, const char *text)
+static void on_end(struct ephor_talk *talk, enum ephor_state state, const char *reason,
+                   const char *text)
 {
     (void)talk, (void)reason, (void)text;
     run.state = state;
@@ -113,14 +114,21 @@ static void on_abstain(struct ephor_talk *talk)
 /* In the fourth minute, one of two rows is cleared, its time stops, or it gets ever new names. */
 TEST(a_missing_rate_abstains_until_it_is_overdue, .rows = 3)
 {
-    static const struct ephor_talk_ops ops = {.setting = on_setting, .measure = on_measure, .end = on_end, .now_us = on_now, .keep = on_keep, .item = on_item, .abstain = on_abstain};
+    static const struct ephor_talk_ops ops = {.setting = on_setting,
+                                              .measure = on_measure,
+                                              .end = on_end,
+                                              .now_us = on_now,
+                                              .keep = on_keep,
+                                              .item = on_item,
+                                              .abstain = on_abstain};
     static const char *const wanted[] = {"-oo-ooooo", "-oo----uu", "-oo----oo"};
     char found[10] = "";
     for (uint32_t minute = 0; minute < 9; minute++) {
         struct snmp_value value = {.type = BER_INTEGER, .count = minute + 10};
         struct snmp_row rows[] = {{.name = "plain", .value = value, .ticks = minute * 6000},
                                   {.name = "odd", .value = value, .ticks = minute * 6000}};
-        struct snmp_table table = {.rows = rows, .count = 2, .patterns = {.lines = ""}, .window_ticks = 6000};
+        struct snmp_table table = {
+            .rows = rows, .count = 2, .patterns = {.lines = ""}, .window_ticks = 6000};
         if (minute >= 3 && _i == 0)
             rows[1].value.count = minute;
         if (minute >= 3 && _i == 1)

@@ -17,7 +17,7 @@ struct snmp_rate { /* It has no samples when zeroed. */
     struct snmp_sample start, next_start, last; /* Their counts include the wraps. */
 };
 
-struct snmp_wait { /* for a rate; it has not begun when zeroed */
+struct snmp_wait {    /* for a rate; it has not begun when zeroed */
     int64_t since_us; /* by the controller's clock, because the agent's may stand still */
     uint32_t runs;
 };

@@ -16,18 +16,18 @@ struct watched {
 };
 
 static const struct watched types[] = {{"disk", disk},
-                                        {"load", load},
-                                        {"memory", memory},
-                                        {"kafka", "a fault anywhere in the Kafka cluster"}};
+                                       {"load", load},
+                                       {"memory", memory},
+                                       {"kafka", "a fault anywhere in the Kafka cluster"}};
 
 /* Monitoring Plugins, Manubulon's SNMP plugins, NSClient++, and the variables of check_nt. */
 static const struct watched plugins[] = {{"check_disk", disk},      {"check_snmp_storage", disk},
-                                          {"check_drivesize", disk}, {"USEDDISKSPACE", disk},
-                                          {"check_load", load},      {"check_cpu", load},
-                                          {"check_snmp_load", load}, {"CPULOAD", load},
-                                          {"check_mem", memory},     {"check_memory", memory},
-                                          {"check_swap", memory},    {"check_snmp_mem", memory},
-                                          {"MEMUSE", memory}};
+                                         {"check_drivesize", disk}, {"USEDDISKSPACE", disk},
+                                         {"check_load", load},      {"check_cpu", load},
+                                         {"check_snmp_load", load}, {"CPULOAD", load},
+                                         {"check_mem", memory},     {"check_memory", memory},
+                                         {"check_swap", memory},    {"check_snmp_mem", memory},
+                                         {"MEMUSE", memory}};
 
 /* Returns true if the program runs a plugin that its arguments name. */
 static bool is_wrapper(const char *program)
