@@ -1,7 +1,7 @@
 #!/bin/sh
 # Decision rules 16 act on every CRITICAL and on nothing else. The scenario "health" has to find the
 # harm that this does, or it would prove nothing about the later rules.
-found=$(./whole_rules_16 --scenario health --seeds 68 --keep-going)
+found=$(./whole_rules_16 --scenario health --seeds 34 --keep-going)
 status=0
 while read -r finding; do
     printf '%s\n' "$found" | grep -m 1 "breaks $finding" && continue

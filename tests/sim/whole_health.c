@@ -2,11 +2,12 @@
 #include "tests/sim/whole_health.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "tests/sim/whole_check.h"
 
 #include <string.h>
 
-enum { WRONG_PORT = 81, MINUTE_MS = 60000, AILMENT_EVERY_US = 8000000 };
+enum { WRONG_PORT = 81, MINUTE_MS = 60000, AILMENT_EVERY_US = 8000000, REPAIR_EVERY_US = 10000000 };
 
 /* ---- the policy */
 
@@ -61,7 +62,8 @@ static uint32_t application_error_percent(const struct whole_node *node, int32_t
 {
     struct whole *whole = node->whole;
     const struct whole_ailments *a = &whole->health->ailments[service];
-    bool needs_first = service > 0 && whole->profile.tie == DEPENDENCY_INHIBITED_BY;
+    bool needs_first =
+        service > 0 && whole->profile.tie == DEPENDENCY_INHIBITED_BY && !a->has_cache;
     if (a->is_backend_down || (needs_first && !whole_is_served(whole, 0)))
         return 100;
     return has_clients && a->load_error_percent > 0 ? a->load_error_percent
@@ -73,6 +75,22 @@ uint32_t whole_health_error_percent(const struct whole_node *node, int32_t servi
     return node->whole->health->ailments[service].drops_large[node->index]
                ? 100
                : application_error_percent(node, service, true);
+}
+
+/* Independent errors can imitate an outage or a sound member for any length of time, and then no
+ * rule is right. So where clients judge, their number stays within two of the expected one. */
+static bool draw_error(const struct whole_controller *controller, const struct whole_node *node,
+                       uint32_t percent)
+{
+    struct whole *whole = node->whole;
+    int32_t *owed = &whole->health->owed_percent[controller->id][node->index];
+    bool fails = sim_percent(&whole->world->random, percent);
+    if (whole->profile.scenario != WHOLE_HEALTH || percent == 0 || percent >= 100)
+        return fails;
+    *owed += (int32_t)percent;
+    fails = *owed > 150 || (fails && *owed > -50);
+    *owed -= fails ? 100 : 0;
+    return fails;
 }
 
 static void set_result(struct observation *o, Ephor__State state, const char *reason)
@@ -94,7 +112,7 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     } else if (check->scope == EPHOR__SCOPE__VIP && a->drops_large[node->index]) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "hung");
         o->duration_us = 1000 * (int64_t)check->timeout_ms;
-    } else if (sim_percent(&whole->world->random, percent)) {
+    } else if (draw_error(controller, node, percent)) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "status");
     } else if (a->certificate_expires) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "certificate");
@@ -102,8 +120,27 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     }
 }
 
+/* A changed check only notifies until it has passed, so a person repairs what failed meanwhile. */
+static void on_repair(struct whole_call *call)
+{
+    struct whole *whole = call->whole;
+    const struct whole_controller *leader = whole_leader(whole);
+    whole_call_in(whole, REPAIR_EVERY_US, NULL, NULL, on_repair, NULL);
+    for (int32_t i = 0; leader != NULL && i < whole->profile.services; i++) {
+        const struct core *core = whole_machine_of(leader)->core;
+        int32_t active = core_service(core, i)->active;
+        if (active == NONE ||
+            probation_find_failing(core, core_member(core, active)->checks) == NONE)
+            continue;
+        struct whole_node *node = &whole->nodes[core_member(core, active)->node];
+        if (!node->is_down && whole_check_is_active(whole, i, node))
+            node->services[i] = WHOLE_RUNS;
+    }
+}
+
 void whole_health_cure(struct whole *whole)
 {
+    whole_call_in(whole, REPAIR_EVERY_US, NULL, NULL, on_repair, NULL);
     memset(whole->health->ailments, 0, sizeof(whole->health->ailments));
     whole->health->has_typo = false;
     for (int32_t n = 0; n < whole->profile.nodes; n++)

@@ -16,6 +16,7 @@ struct whole_ailments { /* of one service; no restart cures them */
     bool drops_large[WHOLE_NODES]; /* Real requests fail, and the member's small check passes. */
     bool is_unmeasured[WHOLE_NODES];
     bool is_backend_down;
+    bool has_cache; /* It still works without the service that it needs. */
     bool certificate_expires;
 };
 
@@ -37,6 +38,7 @@ struct whole_clients {     /* They use the last service. */
 
 struct whole_health {
     struct whole_ailments ailments[WHOLE_SERVICES];
+    int32_t owed_percent[WHOLE_CONTROLLERS + 1][WHOLE_NODES]; /* of an error */
     bool has_pings;       /* The checks of nodes have failover = false. */
     bool has_typo;        /* Nothing listens on the port that POLICY_WITH_TYPO checks. */
     uint32_t interval_ms; /* of all checks; 0: as in the other scenarios */

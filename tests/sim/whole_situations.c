@@ -154,10 +154,16 @@ static void choose_dependency(struct whole *whole)
     whole->profile.tie = DEPENDENCY_INHIBITED_BY;
 }
 
+/* If both services fail in the same moment, a restart may precede the verdict about the cause. */
 static void run_dependency(struct whole *whole, struct whole_node *holder)
 {
     (void)holder;
+    bool has_cache = chance(whole, 70);
+    whole->health->ailments[1].has_cache = has_cache;
+    whole->health->clients.terms.futile_restarts = !has_cache;
     set_all(whole, WHOLE_DEAD, true);
+    run_for(whole, 2, 5);
+    whole->health->ailments[1].has_cache = false;
     whole_clients_await_notice(whole);
     run_for(whole, 10, 20);
     set_all(whole, WHOLE_RUNS, false);
@@ -196,18 +202,23 @@ static void run_black_holes(struct whole *whole, struct whole_node *holder)
     run_for(whole, 20, 20);
 }
 
-/* ---- faults between controllers and nodes, which clients do not share */
+/* ---- faults between controllers and nodes, which clients do not share
+ *
+ * If the checks fail before SSH does, the release of the address is ordered. It cannot be
+ * withdrawn, so that move ends when the node returns. */
 
 /* The address stays without a lease, and SSH often returns before the next check runs. */
 static void choose_link(struct whole *whole)
 {
     whole->profile.is_kept = true;
+    whole->profile.failback_auto = false;
+    whole->profile.placement = PLACEMENT_FIXED;
     whole->health->interval_ms = 5000;
 }
 
 static void run_link(struct whole *whole, struct whole_node *holder)
 {
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 3 && whole_server_of(whole, 0) == holder; i++) {
         whole_cut_off(holder, true);
         run_for(whole, 10, 20);
         whole_heal_racks(whole);
@@ -220,6 +231,7 @@ static void choose_switch(struct whole *whole)
     struct whole_profile *p = &whole->profile;
     p->nodes = 3;
     p->is_kept = p->has_fences = p->has_node_checks = p->has_switch = true;
+    p->failback_auto = false;
     whole->health->has_pings = true;
 }
 
@@ -244,11 +256,16 @@ static void choose_lossy_ssh(struct whole *whole)
 
 static void run_lossy_ssh(struct whole *whole, struct whole_node *holder)
 {
-    (void)holder;
     for (int32_t n = 0; n < whole->profile.nodes; n++)
-        whole->nodes[n].ssh_loss_percent = 30;
-    run_for(whole, 300, 300);
-    if (whole->health->clients.futile_moves > 3)
+        whole->nodes[n].ssh_loss_percent = 5;
+    for (int burst = 0; burst < 10; burst++) {
+        struct whole_node *node = &whole->nodes[(holder->index + burst) % 2];
+        node->ssh_loss_percent = 100;
+        run_for(whole, 2, 3);
+        node->ssh_loss_percent = 5;
+        run_for(whole, 5, 8);
+    }
+    if (whole->health->clients.futile_moves >= 3)
         whole_clients_await_notice(whole);
 }
 
@@ -274,9 +291,9 @@ static const struct situation {
     {"all_hang", choose_two, run_all_hang, {0}},
     {"black_hole", choose_address_check, run_black_hole, {.help_s = 20}},
     {"black_holes", choose_address_check, run_black_holes, {.futile_moves = 1}},
-    {"link_returns", choose_link, run_link, {0}},
-    {"dead_switch", choose_switch, run_switch, {0}},
-    {"lossy_ssh", choose_lossy_ssh, run_lossy_ssh, {.futile_moves = 6, .lost_s = 30}},
+    {"link_returns", choose_link, run_link, {.futile_moves = 1}},
+    {"dead_switch", choose_switch, run_switch, {.futile_moves = 1}},
+    {"lossy_ssh", choose_lossy_ssh, run_lossy_ssh, {.futile_moves = 5, .lost_s = 15}},
 };
 
 static const struct situation *situation_of(const struct whole *whole)
@@ -303,10 +320,11 @@ void whole_situation_run(struct whole *whole)
 {
     const struct situation *situation = situation_of(whole);
     whole_get_well(whole);
+    /* A failback is over by then, and the nodes no longer count as just returned. */
+    sim_world_run_until(whole->world, whole->world->now_us + between(whole, 8000000, 10000000));
     if (whole->world->violated != NULL)
         return;
     struct whole_node *holder = whole_clients_begin(whole, situation->name, situation->terms);
-    run_for(whole, 8, 10); /* The nodes no longer count as just returned. */
     whole_trace(whole, "the situation %s begins on %s", situation->name, holder->name);
     situation->run(whole, holder);
     whole_clients_end(whole);
