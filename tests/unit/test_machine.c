@@ -244,7 +244,7 @@ TEST(test_a_census_reaches_the_core)
     apply_fact(&counted.fact);
     const struct census *census =
         &core_check_more(machine.core, core_check(machine.core, 1))->census;
-    struct census wanted = {50, 6, 7, {30, 4, 5}, {1, 2, 40}, {1, 2, 9}};
+    struct census wanted = {50, 6, 7, .votes = {30, 4, 5}, {1, 2, 40}, {1, 2, 9}};
     ck_assert_mem_eq(census, &wanted, sizeof(wanted));
     ck_assert_uint_eq(core_check(machine.core, 1)->observers, 60);
     ck_assert_uint_eq(core_check_more(machine.core, core_check(machine.core, 0))->census.watchers,
@@ -252,7 +252,7 @@ TEST(test_a_census_reaches_the_core)
     counted.check.n_votes = 1; /* what is 0 at the end may be left out */
     counted.check.n_newest = counted.check.n_answers = 0;
     apply_fact(&counted.fact);
-    wanted = (struct census){50, 6, 7, {30}, {0}, {0}};
+    wanted = (struct census){50, 6, 7, .votes = {30}};
     ck_assert_mem_eq(census, &wanted, sizeof(wanted));
 }
 
