@@ -132,7 +132,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
 {
     m->since_ms = since_form(core, m, s, now_ms);
     m->told = STATE_OK;
-    m->was_down &= service_settings(s)->flaps_max > 0;
+    m->was_down &= service_settings(s)->flaps_max > 0 || s->run == RUN_EVERYWHERE;
     m->wake_ms = future(m->wake_ms, now_ms);
     m->rule = RULE_NONE;
     if (m->has_more) {

@@ -219,6 +219,7 @@ TEST(an_address_has_time_to_answer_again_after_its_move, .rows = 2)
 {
     w.has_vip_check = true;
     adopt();
+    report_check(2 * NODES, STATE_OK);
     pass(5000);
     ck_assert(request(ROLL_VERB(START), "n3"));
     run_until(0, ROLL_PHASE(DRAINING));

@@ -212,7 +212,9 @@ TEST(test_what_is_kept_stays_on_a_node_out_of_reach)
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_STEADY);
     ck_assert_int_eq(core_service(b.core, 0)->rule, RULE_STOP_FAILED);
     ck_assert_int_eq(vip()->phase, VIP_HELD);
-    bench_reach(&b, "n1", true); /* and it is critical still */
+    bench_reach(&b, "n1", true);
+    ck_assert_int_eq(core_service(b.core, 0)->rule, RULE_STALE);
+    bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_RELEASING);
     ck_assert_int_eq(core_service(b.core, 0)->cause, RULE_MOVE);
 }

@@ -260,8 +260,10 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     /* What the last decision waited for ended when the move began. */
     if (core->rules >= RULES_TRUTHFUL && s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING)
         s->wake_ms = NEVER_MS;
-    if (effects != NULL)
+    if (effects != NULL) {
         evidence_ask(core, s, effects);
+        shared_cause_ask(core, service, effects);
+    }
     wake_by(s, lapses_ms);
     wake_by(s, shared_cause_next_ms(core, s));
     wake_by(s, vip_visibility_report(core, service, effects));

@@ -255,7 +255,7 @@ static bool is_doubtful(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     return core->rules >= RULES_HEALTH && core_service(core, m->service)->run == RUN_EVERYWHERE &&
-           (m->verdict == STATE_UNKNOWN || probation_find_failing(core, m->checks) != NONE);
+           (is_last_resort(core, member) || probation_find_failing(core, m->checks) != NONE);
 }
 
 bool fit_is_ready(const struct core *core, int32_t member)

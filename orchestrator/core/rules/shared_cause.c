@@ -10,6 +10,9 @@
 
 #include <string.h>
 
+/* The checks of a dependency that has crashed fail within this time, with the default timing. */
+enum { DEPENDENCY_CHECK_MS = 3000 };
+
 static enum rule cause_of_member(const struct core *core, const struct member *m)
 {
     return (enum rule)core_member_more(core, m)->shared_cause;
@@ -192,17 +195,86 @@ static bool holds_alike(const struct core *core, int32_t member, struct rule_tra
     return false;
 }
 
+/* ---------------------------------------------------------------- rule 41: which failed first? */
+
+/* A member that has crashed or is cut off needs no such explanation, and loses no time. */
+static bool may_lack_backend(const struct core *core, int32_t member)
+{
+    if (core->rules < RULES_HEALTH || !fails_by_itself(core, member))
+        return false;
+    enum cause symptom = symptom_of(core, core_member(core, member));
+    return symptom == CAUSE_WRONG || symptom == CAUSE_HUNG;
+}
+
+static bool has_just_failed(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->since_ms == core->at_ms && may_lack_backend(core, i))
+            return true;
+    return false;
+}
+
+/* Returns the next dependency from the tie `*at` on, or NONE. */
+static int32_t next_dependency(const struct core *core, int32_t service, int *at)
+{
+    const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
+    while (*at < DEPENDENCIES_MAX && ties[*at].kind != DEPENDENCY_NONE)
+        if (dependency_holds_actions(core, service, ties[(*at)++]))
+            return ties[*at - 1].other;
+    return NONE;
+}
+
+void shared_cause_ask(const struct core *core, int32_t service, struct effects *effects)
+{
+    int32_t needed;
+    for (int at = 0; (needed = next_dependency(core, service, &at)) != NONE;) {
+        const struct service *s = core_service(core, needed);
+        if (!has_just_failed(core, core_service(core, service)))
+            return;
+        for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+            if (core_is_active(core, i) && effects->touched_count < EFFECTS_MAX / 2)
+                verdict_ask(core, core_member(core, i)->checks, effects);
+    }
+}
+
+bool shared_cause_is_asked(const struct core *core, const struct check *check)
+{
+    if (check->scope != SCOPE_MEMBER || check_vote(check) == STATE_CRITICAL)
+        return false;
+    int32_t service = core_member(core, check->target)->service, needed;
+    for (int32_t i = 0; core_service(core, service)->is_needed && i < core_service_count(core); i++)
+        for (int at = 0; (needed = next_dependency(core, i, &at)) != NONE;)
+            if (needed == service && has_just_failed(core, core_service(core, i)))
+                return true;
+    return false;
+}
+
+static bool awaits_dependencies(const struct core *core, int32_t member, struct rule_trace *trace,
+                                struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    int at = 0;
+    if (next_dependency(core, m->service, &at) == NONE ||
+        core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS || !may_lack_backend(core, member))
+        return false;
+    rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
+    rule_decide(d, trace, RULE_STALE,
+                "it has failed on %s: checking the services that it needs first",
+                core_node_of(core, member)->name);
+    return true;
+}
+
 bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
     const struct member *m = core_member(core, member);
     enum rule cause = cause_of_member(core, m);
     /* A move to a member that is stopped is a restart in another place. */
-    if (cause == RULE_NONE ||
-        (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member)))
+    if (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member))
         return false;
-    if (cause == RULE_ALIKE)
-        return holds_alike(core, member, trace, d);
+    if (cause != RULE_DEPENDENCY)
+        return awaits_dependencies(core, member, trace, d) ||
+               (cause == RULE_ALIKE && holds_alike(core, member, trace, d));
     int32_t needed = dependency_find_failed(core, member);
     if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */
         d->rule = RULE_WAITING;

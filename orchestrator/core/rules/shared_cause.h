@@ -12,6 +12,10 @@ void shared_cause_review(struct core *core, const struct service *service);
 /* Returns when time alone may end one of them, or NEVER_MS. */
 int64_t shared_cause_next_ms(const struct core *core, const struct service *service);
 
+/* When a member begins to answer wrongly or to hang, the checks of its dependencies run at once. */
+void shared_cause_ask(const struct core *core, int32_t service, struct effects *effects);
+bool shared_cause_is_asked(const struct core *core, const struct check *check);
+
 /* Settles the decision by rule 40 or 41 if the failed member is to be left alone. */
 bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *decision);

@@ -150,8 +150,8 @@ bool probation_holds(const struct core *core, const struct service *s, struct ru
     int32_t i = find_in_service(core, s);
     if (i != NONE)
         rule_decide(d, trace, RULE_UNPROVEN,
-                    "check %s has not passed since it was added or changed: correct it, or run "
-                    "'ephorctl config rollback'",
+                    "check %s has not passed since it was added or changed: correct it, run "
+                    "'ephorctl config rollback', or restart the service if it is really down",
                     core_check_id(core, core_check(core, i)));
     return i != NONE;
 }

@@ -12,6 +12,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
@@ -242,7 +243,7 @@ static void ask_siblings(const struct core *core, const struct check *check,
 bool verdict_is_outdated(const struct core *core, int32_t number)
 {
     const struct check *check = core_check(core, number);
-    if (evidence_is_asked(core, check))
+    if (evidence_is_asked(core, check) || shared_cause_is_asked(core, check))
         return true;
     if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
         return false;

@@ -19,7 +19,7 @@ static void cut_and_return(bool fails_meanwhile)
     bench_reach(&b, "n1", true);
 }
 
-TEST(a_returned_member_is_checked_again)
+TEST(test_rule_39_a_returned_member_is_checked_again)
 {
     cut_and_return(true);
     ck_assert(bench_told(&b, EVENT_HOLD, "stale-result"));
@@ -70,7 +70,7 @@ static void fail_together(void)
     bench_done(&b, ORDER_RESTART, "n2");
 }
 
-TEST(a_restart_that_did_not_help_is_repeated_slowly)
+TEST(test_rule_40_a_restart_that_did_not_help_is_repeated_slowly)
 {
     fail_together();
     bench_wait(&b, WINDOW_MS / 2 - 1);
@@ -145,7 +145,7 @@ static void begin_with_database(int row)
     begin();
 }
 
-TEST(a_failed_dependency_holds_restarts_and_moves, .rows = 4)
+TEST(test_rule_41_a_failed_dependency_holds_restarts_and_moves, .rows = 4)
 {
     begin_with_database(_i);
     fails(DATABASE, CAUSE_REFUSED);
@@ -158,6 +158,20 @@ TEST(a_failed_dependency_holds_restarts_and_moves, .rows = 4)
     ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), 0);
     fails(ON_N1, CAUSE_WRONG);
     ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(dependencies_are_checked_first_unless_the_member_has_crashed, .rows = 3)
+{
+    enum { CRASH, OWN_ERROR, BACKEND };
+    begin_with_database(0);
+    fails(ON_N1, _i == CRASH ? CAUSE_REFUSED : CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), _i == CRASH);
+    ck_assert(_i == CRASH ||
+              (b.effects.touched_count == 2 && verdict_is_outdated(b.core, DATABASE)));
+    if (_i == BACKEND)
+        fails(DATABASE, CAUSE_REFUSED);
+    bench_wait(&b, 3000);
+    ck_assert_uint_eq(restarts(ON_N1), _i != BACKEND);
 }
 
 TEST(a_working_standby_acquits_the_dependency)

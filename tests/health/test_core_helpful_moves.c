@@ -31,7 +31,7 @@ static void leave_black_hole(void)
     hand_over("n1", "n2");
 }
 
-TEST(a_check_through_the_address_moves_once, .rows = 2)
+TEST(test_rule_42_a_check_through_the_address_moves_once, .rows = 2)
 {
     begin_with_page();
     core_service(b.core, 0)->failback_auto = false;
@@ -84,7 +84,7 @@ static void lose(const char *node)
     bench_wait(&b, EXPIRED_MS);
 }
 
-TEST(an_unmeasured_member_is_better_than_none, .rows = 2)
+TEST(test_rule_43_an_unmeasured_member_is_better_than_none, .rows = 2)
 {
     begin();
     spread_if(_i);
@@ -137,7 +137,7 @@ static uint32_t lapse(bool is_dead)
     return core_vip(b.core, 0)->granted_lease_ms;
 }
 
-TEST(repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
+TEST(test_rule_44_repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
 {
     static const uint32_t factors[] = {1, 1, 4, 8, 8};
     begin();

@@ -25,7 +25,7 @@ static void apply_typo(void)
     fails(ON_N1, CAUSE_REFUSED);
 }
 
-TEST(a_typo_restarts_nothing_and_names_its_policy)
+TEST(test_rule_45_a_typo_restarts_nothing_and_names_its_policy)
 {
     begin();
     apply_typo();
