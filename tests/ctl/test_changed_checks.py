@@ -27,18 +27,19 @@ def apply(daemon, *options):
 
 
 def shop(daemon):
-    return next(s for s in daemon.view("status")["services"] if s["name"] == "shop")
+    return [c["state"] for c in daemon.view("status")["checks"] if c["id"].startswith("shop/")]
 
 
 def test_a_wrong_port_is_shown_and_its_problem_names_the_policy(daemon):
     configure(daemon, daemon.port)
     daemon.start()
-    wait_for("the shop works", lambda: shop(daemon)["state"] == "ok")
+    wait_for("the shop works", lambda: shop(daemon) == ["ok"] * 2)
     good, port = daemon.view("config")["number"], free_port()
     configure(daemon, port)
     said = daemon.ctl("config", "apply", "--yes", "--no-failures")
     claim(f"check shop/n0/http: FAILS: connection refused, port {port}" in said and "wiki" not in said, said)
     bad = daemon.view("config?consistent=1")["number"]
+    wait_for("it fails on both members", lambda: shop(daemon) == ["critical"] * 2)
     wait_for("the problem names the policy", lambda: any(
         p["object"] == "shop" and f"began with policy {bad} (checks.http.url)" in p["text"]
         for p in daemon.view("status")["problems"]))
@@ -46,7 +47,7 @@ def test_a_wrong_port_is_shown_and_its_problem_names_the_policy(daemon):
         said = " ".join(daemon.ctl(*words).split())
         claim(f"policy {bad}" in said and f"config rollback {good}" in said, said)
     daemon.ctl("config", "rollback", str(good), "--yes")
-    wait_for("the shop works again", lambda: shop(daemon)["state"] == "ok")
+    wait_for("the shop works again", lambda: shop(daemon) == ["ok"] * 2)
     claim("rollback" not in daemon.ctl("why", "shop"), "the policy is still blamed")
 
 

@@ -15,13 +15,14 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import needs  # noqa: E402
 from harness import Daemon, claim, run_cases, wait_for  # noqa: E402
 
-PACE = 'interval = "1s"; timeout = "20s"; failover = false;'
+PACE = 'interval = "1s"; timeout = "20s"; failover = false; scope = "node";'
 POLICY = f"""
 checks : {{ tcp : {{ type = "tcp"; port = 80; {PACE} }};
   http : {{ type = "http"; url = "http://$ADDRESS$/"; {PACE} }};
   plugin : {{ type = "plugin"; command = [ "/usr/bin/getent", "ahosts", "$ADDRESS$" ];
-    interval = "1s"; timeout = "2s"; }};
-  unknown : {{ type = "tcp"; host = "never.test"; port = 80; interval = "1s"; timeout = "1s"; }}; }};
+    interval = "1s"; timeout = "2s"; scope = "node"; }};
+  unknown : {{ type = "tcp"; host = "never.test"; port = 80; interval = "1s"; timeout = "1s";
+    scope = "node"; }}; }};
 nodes : {{ n1 : {{ address = "n1.test"; transport = "none"; checks = [ "tcp", "http", "plugin" ]; }};
   n2 : {{ address = "127.0.0.1"; transport = "none"; checks = [ "unknown" ]; }}; }};
 receivers : {{ pager : {{ type = "webhook"; url = "http://pager.test/"; severity = "critical"; after = "1s";

@@ -164,10 +164,11 @@ TEST(only_the_status_process_with_an_administrator_applies_the_file)
     int pair[2], listener;
     conf_test_init(&t);
     snprintf(path, sizeof(path), "%s/ctl.sock", t.directory);
-    snprintf(text, sizeof(text),
-             "name = \"t\"; local : { user = \"\"; operator_group = \"\"; checkers = 1; "
-             "socket = \"%s\"; canaries = []; }; http : { listen = []; };\n",
-             path);
+    snprintf(
+        text, sizeof(text),
+        "name = \"t\"; local : { user = \"\"; operator_group = \"\"; checkers = 1; "
+        "socket = \"%s\"; state_dir = \"%s/absent\"; canaries = []; }; http : { listen = []; };\n",
+        path, t.directory);
     conf_test_must_load_text(&t, text);
     s = (struct supervisor){.loop = loop_new(), .conf = t.conf, .results_fd = -1};
     children_init(&s);

@@ -26,9 +26,10 @@ void findings_add_of_resolver(struct view *view)
                  "on %s, try 'getent hosts %s'; check /etc/resolv.conf and its name servers",
                  worst->name, worst->unresolved);
     if (worst->resolver == STATE_CRITICAL)
-        *view_add_note(view, STATE_CRITICAL, object,
-                       "DNS fails on %s, for example for %s; Ephor uses the last known addresses",
-                       who, worst->unresolved) = d;
+        *view_add_note(
+            view, STATE_CRITICAL, object,
+            "DNS fails on %s; Ephor uses the last known addresses; %s is one of the names", who,
+            worst->unresolved) = d;
     else
         *view_add_note(view, STATE_WARNING, object,
                        "%s no longer resolves on %s; Ephor uses its last address",
