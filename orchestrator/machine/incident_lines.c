@@ -5,10 +5,28 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/health.h"
 
-/* Clients are served again while a move is being verified. */
-static bool is_moving(const struct service *s)
+static bool spreads_address(const struct core *core, const struct service *s, enum vip_phase phase)
 {
-    return s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING;
+    for (int32_t i = s->vips; i != NONE && s->is_spread; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->phase == phase)
+            return true;
+    return false;
+}
+
+/* Clients are served again while a move is being verified. */
+static bool is_moving(const struct core *core, const struct service *s)
+{
+    return (s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
+           spreads_address(core, s, VIP_RELEASING);
+}
+
+/* A move without addresses and commands begins and ends in one entry. */
+static bool is_moved_automatically(const struct core *core, const struct service *s,
+                                   int32_t last_node)
+{
+    bool has_moved =
+        last_node != NONE && s->active != NONE && core_member(core, s->active)->node != last_node;
+    return (has_moved || is_moving(core, s)) && s->cause != RULE_OPERATOR && s->cause != RULE_PLACE;
 }
 
 /* A service has no clients before its first start, unless that start proves to be impossible. */
@@ -40,7 +58,7 @@ static const char *explain(const struct core *core, const struct service *s, str
 }
 
 static bool note_beginning(const struct core *core, const struct service *s, struct health health,
-                           struct effects *effects)
+                           int32_t last_node, struct effects *effects)
 {
     char text[LINE_SIZE];
     if (health.serving == SERVING_NO)
@@ -49,22 +67,25 @@ static bool note_beginning(const struct core *core, const struct service *s, str
     else if (health.serving == SERVING_PARTLY)
         journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
                     "serves only partly: %s", explain(core, s, health, text));
-    else if (is_moving(s) && s->cause != RULE_OPERATOR)
+    else if (is_moved_automatically(core, s, last_node))
         journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
-                    "is interrupted by a move");
+                    "is moved automatically");
     else
         return false;
     return true;
 }
 
-bool incident_lines_note(const struct core *core, int32_t service, bool was_open, bool was_active,
-                         struct effects *effects)
+bool incident_lines_note(const struct core *core, int32_t service,
+                         const struct service_status *last, struct effects *effects)
 {
     const struct service *s = core_service(core, service);
     struct health health = health_of_service(core, service);
-    if (!was_open)
-        return !is_starting(core, s, was_active) && note_beginning(core, s, health, effects);
-    if (health.serving != SERVING_YES || is_moving(s))
+    bool was_active = last->node != NONE || last->state <= STATE_WARNING;
+    if (!last->has_incident &&
+        (is_starting(core, s, was_active) || !note_beginning(core, s, health, last->node, effects)))
+        return false;
+    if (health.serving != SERVING_YES || is_moving(core, s) ||
+        spreads_address(core, s, VIP_GRANTED))
         return true;
     journal_add(effects, SEVERITY_INFO, EVENT_INCIDENT, service_name(s), "works again%s%s",
                 s->active == NONE ? "" : " on ",

@@ -6,11 +6,10 @@
 #ifndef MACHINE_INCIDENT_LINES_H
 #define MACHINE_INCIDENT_LINES_H
 
-#include "orchestrator/core/core.h"
+#include "orchestrator/machine/timeline.h"
 
-/* Returns whether the service has an incident now, and writes a line if that has changed.
- * was_active says whether it was in use before this entry. */
-bool incident_lines_note(const struct core *core, int32_t service, bool was_open, bool was_active,
-                         struct effects *effects);
+/* Writes the lines for what has changed since `last`. Returns whether an incident is open now. */
+bool incident_lines_note(const struct core *core, int32_t service,
+                         const struct service_status *last, struct effects *effects);
 
 #endif

@@ -136,10 +136,8 @@ static void note_service(struct machine *machine, uint64_t index, int32_t servic
 {
     struct service_status *last = &machine->timeline.statuses[service];
     struct service_status now = status_of(machine, service, wall_ms);
-    bool was_active = last->node != NONE || last->state <= STATE_WARNING;
     if (effects != NULL && machine->core->rules >= RULES_HEALTH)
-        last->has_incident =
-            incident_lines_note(machine->core, service, last->has_incident, was_active, effects);
+        last->has_incident = incident_lines_note(machine->core, service, last, effects);
     now.has_incident = last->has_incident;
     if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned &&
         now.failing_percent == last->failing_percent)

@@ -59,7 +59,7 @@ bool incidents_need(const struct line_wish *wish, const struct line *line)
 /* ---------------------------------------------------------------- the list */
 
 struct clues { /* The lines of a service that precede the record of an incident in its entry. */
-    const struct line *cause, *decision;
+    const struct line *cause, *decision, *moved;
 };
 
 static bool is_member(const char *object)
@@ -161,8 +161,8 @@ static bool is_same_entry(const struct line *earlier, const struct line *line)
     return earlier != NULL && earlier->index == line->index;
 }
 
-static struct incident *begin(struct incidents *all, int32_t service, const struct clues *clues,
-                              const struct line *line)
+static void begin(struct incidents *all, int32_t service, const struct clues *clues,
+                  const struct line *line)
 {
     struct incident *incident = find_last(all, service);
     if (incident == NULL || incident->number != line->index)
@@ -170,10 +170,10 @@ static struct incident *begin(struct incidents *all, int32_t service, const stru
     incident->over_wall_ms = 0;
     if (is_same_entry(clues->decision, line))
         follow(incident, clues->decision);
-    return incident;
+    if (is_same_entry(clues->moved, line))
+        follow(incident, clues->moved);
 }
 
-/* A failover that interrupts nothing, as in mode observe, is an incident without a duration. */
 static void read_recorded(struct incidents *all, const struct view *view, int32_t service,
                           struct clues *clues, const struct line *line)
 {
@@ -182,6 +182,8 @@ static void read_recorded(struct incidents *all, const struct view *view, int32_
         clues->cause = line;
     if (is_of(line, EVENT_DECISION) && (is_cause(line) || !is_same_entry(clues->decision, line)))
         clues->decision = line;
+    if (ends_move(line))
+        clues->moved = line;
     if (is_of(line, EVENT_INCIDENT) && line->severity != SEVERITY_INFO) {
         if (is_open(last))
             finish_unrecorded(last, view);
@@ -190,11 +192,8 @@ static void read_recorded(struct incidents *all, const struct view *view, int32_
         follow(last, line);
         if (is_of(line, EVENT_INCIDENT))
             finish(last, line->wall_ms, last->end == NULL ? line->text : last->end);
-    } else if (is_of(line, EVENT_DECISION) && is_cause(line)) {
-        if (last != NULL)
-            last->is_moving = false;
-        if (line->severity != SEVERITY_INFO)
-            finish(begin(all, service, clues, line), line->wall_ms, line->text);
+    } else if (last != NULL && is_of(line, EVENT_DECISION) && is_cause(line)) {
+        last->is_moving = false;
     } else if (last != NULL && last->is_moving && ends_move(line)) {
         follow(last, line); /* Clients were served before the move was verified. */
     }
