@@ -155,7 +155,7 @@ static void cut_switch(void)
     lose(N1);
     bench_wait(&b, JUDGED_MS - 1);
     lose(SWITCH_PING);
-    bench_wait(&b, 1);
+    bench_wait(&b, 16000);
 }
 
 TEST(a_node_behind_a_silent_switch_is_not_fenced, .rows = 2)
