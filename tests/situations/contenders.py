@@ -32,12 +32,13 @@ receivers : {{
 """
 
 # With a weight, the address stays when the script fails on both nodes. With equal priorities, it does not move back
-# to a repaired node. It is announced as often as Ephor checks which machine answers for it.
+# to a repaired node. It is announced as often as Ephor checks which machine answers for it, and after a partition.
 KEEPALIVED = """
 global_defs {{
     router_id {node}
     vrrp_version 3
     vrrp_garp_master_refresh 5
+    vrrp_higher_prio_send_advert true
     script_user root
     enable_script_security
     smtp_server {receiver}

@@ -40,7 +40,7 @@ class Score(NamedTuple):
 
 
 def count_moves(requests: list[Request]) -> int:
-    """A request that waits for a retransmission reaches its node after later ones, so the connections give the order."""
+    """A request that waits for a retransmission reaches its node after later ones, so connections give the order."""
     answered = sorted((request for request in requests if request.node), key=lambda request: request.connected)
     return sum(a.node != b.node and b.connected >= 0 for a, b in itertools.pairwise(answered))
 
@@ -65,8 +65,11 @@ def judge_messages(row: Situation, score: Score) -> list[str]:
     """A fault that Ephor has worked around may be a warning, so the pager need not receive it."""
     culprit = re.compile(rf"\b{re.escape(row.culprit)}\b")
     misses = []
-    if not any(culprit.search(f"{mail.subject} {mail.body}") for mail in score.sent_to("mail")):
+    mails = score.sent_to("mail")
+    if not any(culprit.search(f"{mail.subject} {mail.body}") for mail in mails):
         misses.append(f"no mail names {row.culprit}")
+    elif row.faults == 1 and not any(culprit.search(mail.subject) for mail in mails):
+        misses.append(f"no subject names {row.culprit}")
     for receiver in ("mail", "pager"):
         subjects = [message.subject for message in score.sent_to(receiver)]
         if len(subjects) > row.faults or len(list(filter(culprit.search, subjects))) > 1:

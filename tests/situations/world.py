@@ -81,7 +81,7 @@ class World:
         self.contender.start()
         self.client.thread.start()
         wait_for("the client is served", lambda: self.client.is_served_for(CALM_S), every=0.5)
-        claim(self.holder() == "n1" and not self.count_restarts(), "the service was moved or restarted before the fault")
+        claim(self.holder() == "n1" and not self.count_restarts(), "web was moved or restarted before the fault")
 
     def prepare_network(self) -> None:
         self.ip("cli", f"link set eth0 netns {os.getpid()}")
