@@ -26,7 +26,7 @@ static bool is_down(const struct job *job)
 static struct sample sample_of(const struct job *job, const struct observation *o)
 {
     const Ephor__Check *check = job->check;
-    bool replaces_beat = o->duration_us >= (int64_t)check->interval_ms * 1000;
+    bool replaces_beat = 2 * o->duration_us >= (int64_t)check->interval_ms * 1000;
     return (struct sample){
         .duration_us = o->duration_us,
         .lost_percent = (uint8_t)(o->packets == 0 ? 0 : 100 * o->lost_packets / o->packets),

@@ -36,9 +36,10 @@ static const struct {
     {"L.........", 100, .percent = 0},
     {"XxxDDDDDDDDDDDDDDDDDDDrr..X,..X,..X,..", 1, 0, .is_of_node = true}, /* one outage */
     {"XxxDDDDrr..", 4, 0, .is_of_node = true},
-    {"XxxDDDDrr..", 30, 71, .is_of_node = true},
-    {"XxxDDDDrr..", 30, .percent = 0}, /* restarts of a member */
-    {"Xxrr..", 30, .percent = 0},      /* the same, if the other controllers confirm them */
+    {"XxxDDDDrr.", 30, 71, .is_of_node = true},
+    {"xxxrr", 60, 67, .is_of_node = true}, /* The cluster has requested every run. */
+    {"XxxDDDDrr..", 30, .percent = 0},     /* restarts of a member */
+    {"Xxrr..", 30, .percent = 0},          /* the same, if the other controllers confirm them */
 };
 
 TEST(the_share_is_that_of_the_requests, .rows = COUNT_OF(shares))

@@ -169,8 +169,8 @@ static uint32_t end_run(struct window *w, const struct sample *s)
     struct failure_run run = w->run;
     bool is_outage = run.is_outage || s->is_down;
     uint32_t count = run.is_passed_on ? run.beats : run.results;
-    if (is_outage && w->outage_memory == 0)
-        count = 0;
+    if (is_outage) /* It may have fallen between two beats, but is no single error. */
+        count = w->outage_memory == 0 ? 0 : clamp(count, 2, MEDIUM);
     for (uint32_t i = 0; i < count; i++)
         push(w, true);
     if (is_outage && s->is_of_node)
@@ -200,7 +200,8 @@ bool window_add(struct window *w, const struct sample *s)
     bool was_full = w->length == LONG;
     bool is_repetition = w->run.results > 0 && !w->run.is_passed_on;
     bool has_failed = w->run.results > 0 && end_run(w, s) > 0;
-    if (!s->is_extra || is_repetition) {
+    bool ends_outage = has_failed && s->is_down; /* It must not merge with the next one. */
+    if (!s->is_extra || is_repetition || ends_outage) {
         bool is_lost = add_loss(w, s->lost_percent);
         push(w, is_lost);
         has_failed |= is_lost;
