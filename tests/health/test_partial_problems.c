@@ -94,3 +94,20 @@ TEST(a_node_that_flaps_is_one_problem_whether_up_or_down)
     report(ping, STATE_CRITICAL, 40, CAUSE_LOSS);
     assert_one_problem(node, "loses 40 % of its packets");
 }
+
+/* Otherwise the delay of its notification would begin again with each return. */
+TEST(a_node_that_flaps_does_not_count_as_repaired)
+{
+    uint32_t ping = first_check(SCOPE_NODE);
+    struct view view;
+    int found = 0;
+    core_check(play.feed.machine.core, (int32_t)ping)->failover = false;
+    play_reach(&play, "n1", false, "no answer");
+    report(ping, STATE_CRITICAL, 40, CAUSE_LOSS);
+    play_reach(&play, "n1", true, "");
+    view_open(&view, &play);
+    for (uint32_t i = 0; i < view.problem_total; i++)
+        found += view.findings[i].kind == FINDING_NODE && view.findings[i].cause == NONE;
+    ck_assert_int_eq(found, 1);
+    view_close(&view);
+}

@@ -59,7 +59,7 @@ static const struct {
     int repeats;
     bool is_plugin, is_of_node;
 } failures[] = {
-    {"", 0, 2000, .repeats = 3},
+    {"", 0, 2000, .repeats = 5},
     {"", 0, 50000, .repeats = 1},
     {"", 0, 50001, .repeats = 0},
     {"", 0, 2000, 0, .is_plugin = true},

@@ -143,7 +143,7 @@ static uint32_t count_repeats(const struct window *w, const struct sample *s)
         return w->slow_errors >= 2 && !s->is_of_node ? least : 0;
     if (w->errors > 0)
         return clamp(REPEATS_US / duration_us, least, 12);
-    return s->is_cheap ? clamp(FIRST_REPEATS_US / duration_us, 1, 3) : 0;
+    return s->is_cheap ? clamp(FIRST_REPEATS_US / duration_us, 1, 5) : 0;
 }
 
 static bool add_failure(struct window *w, const struct sample *s)

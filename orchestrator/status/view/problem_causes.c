@@ -90,7 +90,7 @@ static void link_node(const struct links *l, int32_t i)
         links_add(l, i, links_explain_by_parents(l, node, silence), LINK_PARENT);
     else if (f.kind == FINDING_NOTE)
         links_add(l, i, links_explain_by_node(l, node, symptom_of(l, i)), LINK_RESULT);
-    else
+    else if (f.kind != FINDING_NODE || problem_find_lossy_check(l->core, node) == NONE)
         links_add(l, i, explain_check(l, node, symptom_of(l, i)), LINK_IMPLIED);
 }
 
