@@ -42,8 +42,9 @@ struct job_more { /* what most jobs need only while they run */
                             newest answer says; NULL: neither */
     uint8_t resource, offender_size; /* of the text: see struct check_more */
     uint32_t asked_from_s;           /* see struct result */
-    uint32_t found_s;  /* PASSIVE: when the last result was found, by its sender's clock */
-    bool is_overtaken; /* During this run, the cluster has asked for a new result. */
+    uint32_t found_s;   /* PASSIVE: when the last result was found, by its sender's clock */
+    bool is_overtaken;  /* During this run, the cluster has asked for a new result. */
+    bool is_superseded; /* During this run, the cluster has agreed that the target works again. */
     struct window window;
     uint8_t failure_cause; /* of the last failure in the window */
     char failure[FAILURE_SIZE];

@@ -15,6 +15,10 @@ static bool is_unsuspecting(const struct job *job)
 static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__Verdicts *verdicts,
                           const Ephor__CheckVerdict *verdict)
 {
+    if (job->has_verdict && job->verdict == STATE_CRITICAL &&
+        verdict->state < EPHOR__STATE__STATE_CRITICAL && job->more != NULL &&
+        job->more->run != NULL)
+        job->more->is_superseded = true;
     job->has_verdict = true;
     job->verdict = verdict->state & 3U;
     if (verdicts->has_duties)

@@ -18,7 +18,9 @@ enum { STARTS_MAX = 16 };
 
 static void end_run(struct jobs *jobs, struct job *job, const struct observation *o)
 {
-    bool is_held = job_holds_back(jobs, job, o);
+    /* A run from before a recovery may time out after it, which is no new failure. */
+    bool is_stale = job->more->is_superseded && observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
+    bool is_held = is_stale || job_holds_back(jobs, job, o);
     if (is_held) {
         job_write_observation(jobs, job, o, job->more->started_wall_ms, 0);
         job_count_duration(jobs, job, o->duration_us);
@@ -32,7 +34,7 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
     schedule_finish(&jobs->schedule, &job->item, now_mono_ms(),
                     job->attempt > 0 || job_doubts_items(job) || job_awaits_trend(jobs, job, o));
     bool is_repeated = job->more->is_overtaken && job->state == STATE_CRITICAL;
-    job->more->is_overtaken = false;
+    job->more->is_overtaken = job->more->is_superseded = false;
     job->is_outdated |= is_repeated;
     if (is_held || is_repeated)
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());

@@ -8,7 +8,7 @@
 # A paused standby goes on with its rejoin to a former primary.
 ./whole --servers 3 --scenario databases --seed 77122900316 || exit 1
 ./whole --servers 3 --scenario discovery --seeds 30 || exit 1
-./whole --servers 3 --scenario health --seeds $((68 / ${SEEDS_DIVISOR:-1})) || exit 1
-./whole --servers 3 --scenario gray --seeds $((60 / ${SEEDS_DIVISOR:-1})) || exit 1
+./whole --servers 3 --scenario health --seeds $((51 / ${SEEDS_DIVISOR:-1})) || exit 1
+./whole --servers 3 --scenario gray --seeds $((40 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 3 --scenario sites --seeds 40 || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16

@@ -213,14 +213,15 @@ static void choose_link(struct whole *whole)
     whole->profile.is_kept = true;
     whole->profile.failback_auto = false;
     whole->profile.placement = PLACEMENT_FIXED;
-    whole->health->interval_ms = 5000;
+    whole->profile.has_node_checks = chance(whole, 20); /* They mostly cause that move. */
+    whole->health->interval_ms = 15000;
 }
 
 static void run_link(struct whole *whole, struct whole_node *holder)
 {
     for (int i = 0; i < 3 && whole_server_of(whole, 0) == holder; i++) {
         whole_cut_off(holder, true);
-        run_for(whole, 10, 20);
+        run_for(whole, 17, 22);
         whole_heal_racks(whole);
         run_for(whole, 15, 15);
     }
