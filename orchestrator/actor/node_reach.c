@@ -84,7 +84,7 @@ static bool is_old_reason(struct actor_node *node, const char *words, int64_t no
 {
     if (strcmp(node->reported_text, words) != 0)
         return hash_reason(words) == node->previous_reason && node->refusal[0] == '\0' &&
-               now_ms - node->reason_seen_ms < ALTERNATION_MS;
+               node->claimed[0] == '\0' && now_ms - node->reason_seen_ms < ALTERNATION_MS;
     node->reason_seen_ms = now_ms;
     return true;
 }
