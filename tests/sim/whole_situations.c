@@ -154,13 +154,11 @@ static void choose_dependency(struct whole *whole)
     whole->profile.tie = DEPENDENCY_INHIBITED_BY;
 }
 
-/* If both services fail in the same moment, a restart may precede the verdict about the cause. */
+/* Without a cache, the dependent service may be seen to fail first. */
 static void run_dependency(struct whole *whole, struct whole_node *holder)
 {
     (void)holder;
-    bool has_cache = chance(whole, 70);
-    whole->health->ailments[1].has_cache = has_cache;
-    whole->health->clients.terms.futile_restarts = !has_cache;
+    whole->health->ailments[1].has_cache = chance(whole, 30);
     set_all(whole, WHOLE_DEAD, true);
     run_for(whole, 2, 5);
     whole->health->ailments[1].has_cache = false;
