@@ -53,6 +53,7 @@ static struct job *job_of(const struct report_item *item)
 static void add_text(const struct report_item *item, Ephor__OpinionChange *change)
 {
     const struct job *job = job_of(item);
+    change->provisional = !job->is_known && item->state == STATE_OK && item->attempts == 0;
     job_add_share(job, change);
     job_add_items(job, change);
     if (job->more == NULL || job->more->text == NULL)
@@ -243,13 +244,16 @@ static bool may_abstain(const struct job *job)
            !(job->opinion == STATE_CRITICAL && job->check->failover);
 }
 
-/* A doubt ends, because quick retries could not settle it. */
+/* A doubt ends, because quick retries could not settle it. A service would wait for the first
+ * opinion of a check with `failover`, which therefore reports a provisional OK. */
 static void abstain(struct jobs *jobs, struct job *job)
 {
+    if (!job->is_known)
+        job->opinion = STATE_OK;
     job->state = job->opinion;
     job->cause = job->opinion == STATE_OK ? CAUSE_NONE : job->report.cause;
     job->attempt = job->criticals = 0;
-    if (job->is_known && job->report.attempts > 0)
+    if (job->is_known ? job->report.attempts > 0 : job->check->failover)
         job_report_opinion(jobs, job);
 }
 

@@ -65,6 +65,7 @@ struct opinion_change {
     bool is_renumbered; /* It was formed under an earlier policy. */
     struct item_set items;
     uint32_t resource, offender_size; /* See struct check_more. */
+    bool is_provisional; /* The target answers, but its first measurement is pending. */
 };
 
 struct seat {      /* one place of the list of controllers, by controller id - 1 */

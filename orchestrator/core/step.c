@@ -36,6 +36,17 @@ static bool is_change_whole(const struct core *core, const struct opinion_change
            change->failing_percent <= 100;
 }
 
+/* A provisional OK lets a service start. It neither ends a problem nor proves a changed check. */
+static bool is_change_accepted(const struct core *core, const struct opinion_change *change)
+{
+    if (!is_change_whole(core, change))
+        return false;
+    const struct check *check = core_check(core, (int32_t)change->check);
+    return !change->is_provisional || core->rules < RULES_HEALTH ||
+           (check_has_power(check) && check->told != STATE_WARNING &&
+            check->told != STATE_CRITICAL);
+}
+
 /* As in struct opinion. */
 static uint16_t holder_of(const struct core *core, const struct opinion_change *change)
 {
@@ -100,7 +111,7 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
     }
     for (uint32_t i = 0; i < f->opinions.count; i++) {
         const struct opinion_change *change = &f->opinions.changes[i];
-        if (!is_change_whole(core, change))
+        if (!is_change_accepted(core, change))
             continue;
         struct check *check = core_check(core, (int32_t)change->check);
         struct opinion *opinion = core_change_opinion(core, check, f->opinions.controller);
@@ -128,7 +139,7 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             keep_text(core, check, change);
     }
     for (uint32_t i = 0; i < f->opinions.count; i++)
-        if (is_change_whole(core, &f->opinions.changes[i]))
+        if (is_change_accepted(core, &f->opinions.changes[i]))
             report_opinion(core, &f->opinions.changes[i], effects);
 }
 

@@ -75,6 +75,7 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].items = (struct item_set){m->changes[i]->item_bits, m->changes[i]->item_count,
                                              m->changes[i]->first_item};
         changes[i].holder = m->changes[i]->holder;
+        changes[i].is_provisional = m->changes[i]->provisional;
         changes[i].resource = m->changes[i]->resource;
         changes[i].offender_size = m->changes[i]->offender_size;
         changes[i].is_urgent = m->changes[i]->urgent;

@@ -125,6 +125,19 @@ TEST(an_old_measurement_causes_no_further_action)
     ck_assert_int_eq(learn(&pending, 2), STATE_UNKNOWN);
 }
 
+TEST(a_service_need_not_wait_for_the_first_measurement)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    check.failover = true;
+    adopt(DUTY_NONE);
+    ck_assert_int_eq(learn(&pending, 1), STATE_OK);
+    job_report_ops.add_text(&job->report, &change);
+    ck_assert(!reporter_is_idle(&reporter) && change.provisional);
+    learn(&good, 1);
+    job_report_ops.add_text(&job->report, &change);
+    ck_assert(!change.provisional);
+}
+
 TEST(a_standby_reads_counters, .rows = 2)
 {
     static char type[] = "snmp", rate[] = "rate=60000", *params[] = {rate};

@@ -149,6 +149,16 @@ TEST(an_urgent_finding_neither_causes_nor_prevents_an_action)
     ck_assert_int_eq(core_service(b.core, 0)->target, 1);
 }
 
+TEST(a_provisional_result_ends_no_problem, .rows = 2)
+{
+    vote(0, _i == 0 ? "ooo" : "www");
+    for (uint32_t seat = 1; seat <= 3; seat++)
+        bench_presence(&b, seat, true, 10 + seat);
+    for (uint32_t seat = 1; seat <= 3; seat++)
+        report(seat, (struct opinion_change){.is_provisional = true, .text = ""});
+    ck_assert_int_eq(core_check(b.core, 0)->verdict == STATE_OK, _i == 0);
+}
+
 TEST(observers_vote_on_urgency)
 {
     count_observers(6, 4);

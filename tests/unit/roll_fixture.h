@@ -52,6 +52,7 @@ static struct world {
     bool has_lone_service; /* with one member, on n0 */
     char order[NODES + 1]; /* in which commands ran: "1203" */
     Ephor__RollPlan plan;
+    bool is_urgent;     /* Warnings stand for critical findings. */
     bool has_vip_check; /* of s3, as the last check */
     uint32_t db_members, synchronous;
     const char *second_line; /* of the primary's position; NULL: none */
@@ -295,6 +296,7 @@ static inline void report_check(int32_t check, int state)
     opinions.n_changes = 1;
     change.check = (uint32_t)check;
     change.state = (Ephor__State)state;
+    change.urgent = w.is_urgent;
     change.text = state == STATE_OK ? "" : "connection refused";
     APPLY(OPINIONS, opinions, &opinions);
 }

@@ -172,6 +172,16 @@ TEST(a_refusal_returns_the_node_to_service)
     ck_assert_int_eq(holder(1), 1);
 }
 
+TEST(a_critical_finding_about_a_member_that_serves_does_not_stop_the_roll)
+{
+    start();
+    run_until(1, ROLL_PHASE(COMMAND));
+    w.is_urgent = true;
+    for (int32_t m = 0; m < core_member_count(w.machine.core); m++)
+        report_check(m, STATE_WARNING);
+    assert_finishes("123450");
+}
+
 TEST(an_unhealthy_node_gets_no_services)
 {
     w.nodes[1].breaks = true;
