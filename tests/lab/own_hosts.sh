@@ -8,6 +8,10 @@ export home build
 # shellcheck disable=SC2016 # for the inner shell
 exec unshare --mount --propagation private sh -c '
     mount --bind "$home/hosts" /etc/hosts
+    # The lab has no name server, and a name keeps its address while DNS does not answer.
+    sed "s/^hosts:.*/hosts: files/" /etc/nsswitch.conf >"$home/nsswitch.conf"
+    chmod 644 "$home/nsswitch.conf"
+    mount --bind "$home/nsswitch.conf" /etc/nsswitch.conf
     export LD_PRELOAD="$build/tests/lab/eio.so" EIO_IN="$home/state" EIO_WHILE="$home/io-errors"
     export ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0"
     exec "$build/ephord" "$@"' sh "$@"

@@ -62,12 +62,18 @@ static void on_result(void *data, const char *text)
     loop_stop(loop);
 }
 
+static bool is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
 /* Returns how long that took. */
 static int64_t resolve(const char *host)
 {
     int64_t begin_ms = now_mono_ms();
     ck_assert_ptr_nonnull(known_names_wait(names, host, NAME_FRESH_MS, on_result, NULL));
-    loop_run(loop);
+    has_result = false;
+    ck_assert(wait_until(loop, is_set, &has_result, HANG_MS));
     return now_mono_ms() - begin_ms;
 }
 
