@@ -123,6 +123,6 @@ tests/modules/queue.c: $(top_srcdir)/doc/ephor-plugins.7
 tests/modules/queue.so: tests/modules/queue.c $(top_srcdir)/checks/ephor_check.h
 	$(AM_V_CC)$(EXAMPLE_CC) -o $@ tests/modules/queue.c
 tests/modules/licence.so: $(top_srcdir)/tests/modules/licence.c $(top_srcdir)/checks/ephor_check.h
-	$(AM_V_CC)$(MKDIR_P) tests/modules && $(EXAMPLE_CC) -o $@ $(top_srcdir)/tests/modules/licence.c
+	$(AM_V_CC)$(MKDIR_P) tests/modules && $(EXAMPLE_CC) -I$(top_srcdir) -o $@ $(top_srcdir)/tests/modules/licence.c
 tests/modules/newer.so: $(top_srcdir)/tests/modules/newer.c $(top_srcdir)/checks/ephor_check.h
 	$(AM_V_CC)$(MKDIR_P) tests/modules && $(EXAMPLE_CC) -o $@ $(top_srcdir)/tests/modules/newer.c

@@ -1,5 +1,5 @@
 /* A kind of check whose server serves whenever it answers. */
-#include <ephor_check.h>
+#include "checks/ephor_check.h"
 
 static void begin(struct ephor_talk *talk)
 {

@@ -188,10 +188,12 @@ TEST(a_failure_on_a_kept_connection_is_repeated_on_a_new_one, .rows = 4)
     check.n_params = 1 + (size_t)_i % 2;
     double first = perfdata_value(observe(&t, &check), "value");
     snprintf(url + size, sizeof(url) - size, "?%s=%.0f", _i < 2 ? "old" : "mute", first);
+    int64_t deadline_ms = now_mono_ms() + check.timeout_ms;
     for (int round = 0; round < 3; round++) {
         ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
         ck_assert_double_eq(perfdata_value(&t.seen.o, "value"), first + 1);
     }
+    ck_assert_msg(now_mono_ms() < deadline_ms, MISSED_DEADLINE "it waited for the timeout");
     check.http_status_min = check.http_status_max = 204;
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200");
 }
