@@ -128,10 +128,14 @@ class Table:
 
     def conclude(self) -> None:
         missed = [name for name, misses in self.misses.items() if misses]
-        print(f"\nEphor meets its goals in {len(self.misses) - len(missed)} of {len(self.misses)} judged situations")
+        print()
+        if self.misses:
+            print(f"Ephor meets its goals in {len(self.misses) - len(missed)} of {len(self.misses)} judged situations")
         if self.failures:
-            is_late = not missed and all(failure.is_late for failure in self.failures)
-            (exit_late if is_late else sys.exit)(f"failed labs: {len(self.failures)}")
+            reason = f"failed labs: {len(self.failures)}"
+            if not missed and all(failure.is_late for failure in self.failures):
+                exit_late(reason)
+            sys.exit(reason)
         for name, seconds in self.lost_s.items():
             result_add(seconds, name)
             print(f"{name}: {seconds:.1f} s lost")
@@ -145,9 +149,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("patterns", nargs="*", metavar="ROW", help="a situation, a group, or a pattern like 'stall*'")
     parser.add_argument("--tools", nargs="*", choices=CONTENDERS, help="all by default; judging needs ephor and fixed")
     parser.add_argument("--jobs", type=int, default=9 * PROCESSORS, help="labs side by side (9 for each processor)")
-    parser.add_argument("--build", default="build", type=os.path.abspath, help="the build folder")
+    parser.add_argument("--build", default="build", help="the build folder")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
+    args.build = os.path.abspath(args.build)
     args.rows = {}
     for pattern in args.patterns or GROUPS:
         found = {name: row for name, row in ROWS.items() if fnmatch.filter((name, GROUP_OF[name]), pattern)}
