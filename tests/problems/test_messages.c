@@ -75,11 +75,13 @@ TEST(actions_before_a_problem_are_left_out)
     }
 }
 
+/* A receiver of warnings is owed the message about its own failure, and so needs no probe. */
 TEST(a_repaired_receiver_is_no_problem_any_more)
 {
+    on_call_policy()->receivers[0]->severity = EPHOR__STATE__STATE_CRITICAL;
     on_call_begin();
     pager.is_broken = true;
-    play_opinion(&play, WEB_ON_N2, STATE_WARNING, "slow");
+    report_expiry(WEB_ON_N2);
     pass_seconds(40);
     play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
     pass_seconds(2 * ESCALATION_S);
