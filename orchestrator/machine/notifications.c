@@ -434,6 +434,9 @@ static void note(struct notified_receiver *receiver, const Ephor__NotifiedItem *
         return;
     struct notified_problem *told = &receiver->problems[place];
     note_details(told, item);
+    if (told->impact != IMPACT_UNRECORDED && told->critical_wall_ms == 0)
+        told->critical_wall_ms =
+            told->state == STATE_CRITICAL ? told->last_wall_ms : receiver->last_wall_ms;
     told->times++;
     told->last_wall_ms = receiver->last_wall_ms;
     if (is_worse((enum state)item->state, told->state))

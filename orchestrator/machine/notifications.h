@@ -75,10 +75,11 @@ struct notified_problem { /* what a receiver knows of one problem */
     uint64_t incident; /* number of the first message that had it */
     uint32_t times;
     int64_t first_wall_ms, last_wall_ms;
-    char name[ID_SIZE];    /* under which it was reported; "": as `object` */
-    char text[TEXT_SIZE];  /* when it was worst; "": not recorded */
-    int64_t since_wall_ms; /* when it began; 0: not recorded */
-    int64_t news_ms;       /* the latest check_news_ms that was reported */
+    int64_t critical_wall_ms; /* when it was first notified as critical; 0: not recorded */
+    char name[ID_SIZE];       /* under which it was reported; "": as `object` */
+    char text[TEXT_SIZE];     /* when it was worst; "": not recorded */
+    int64_t since_wall_ms;    /* when it began; 0: not recorded */
+    int64_t news_ms;          /* the latest check_news_ms that was reported */
     enum impact impact;
     bool is_consequence;
     bool is_view_only; /* See notifications_is_view_only. */

@@ -72,6 +72,7 @@ static bool add_problems(const struct notified_receiver *receiver, Ephor__Notifi
         to->text = borrow(from->text);
         to->since_wall_ms = from->since_wall_ms;
         to->consequence = from->is_consequence;
+        to->critical_wall_ms = from->critical_wall_ms;
         to->news_ms = from->news_ms;
         to->impact = from->impact;
         to->view_only = from->is_view_only;
@@ -150,6 +151,7 @@ static bool read_problem(const Ephor__NotifiedProblem *from, struct notified_pro
                                     .last_wall_ms = from->last_wall_ms,
                                     .since_wall_ms = from->since_wall_ms,
                                     .is_consequence = from->consequence,
+                                    .critical_wall_ms = from->critical_wall_ms,
                                     .news_ms = from->news_ms,
                                     .impact = (enum impact)from->impact,
                                     .is_view_only = from->view_only};

@@ -18,8 +18,9 @@ enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
 
 /* What receivers had been notified of when it was acknowledged. These times are in the log, whereas
  * core time stands still without a leader, so that its moments appear later than they were. */
-static enum known known_at(const struct view *view, const char *key, int64_t wall_ms)
+static enum known known_at(const struct view *view, const char *key, const struct silence *ack)
 {
+    int64_t wall_ms = ack->since_wall_ms;
     const struct notifications *notifications = &view->feed->machine.notifications;
     enum known known = KNOWN_NOT;
     for (uint32_t i = 0; i < notifications->receiver_count; i++) {
@@ -27,7 +28,11 @@ static enum known known_at(const struct view *view, const char *key, int64_t wal
             notifications_notified(&notifications->receivers[i], key);
         if (told == NULL || told->first_wall_ms > wall_ms)
             continue;
-        if (told->state == STATE_CRITICAL && told->last_wall_ms <= wall_ms)
+        /* A later message about news leaves the rest of the problem acknowledged. */
+        int64_t critical_ms = told->critical_wall_ms != 0 && told->news_ms > ack->since_at_ms
+                                  ? told->critical_wall_ms
+                                  : told->last_wall_ms;
+        if (told->state == STATE_CRITICAL && critical_ms <= wall_ms)
             return KNOWN_AS_CRITICAL;
         known = KNOWN_BELOW_CRITICAL;
     }
@@ -36,7 +41,7 @@ static enum known known_at(const struct view *view, const char *key, int64_t wal
 
 bool view_was_minor_at(const struct view *view, const char *key, const struct silence *ack)
 {
-    return known_at(view, key, ack->since_wall_ms) == KNOWN_BELOW_CRITICAL;
+    return known_at(view, key, ack) == KNOWN_BELOW_CRITICAL;
 }
 
 /* Earlier rules took a critical finding for an outage, so the upgrade gives it a new date. */
@@ -69,11 +74,11 @@ static bool is_new_since(const struct view *view, const struct finding *f,
     if (was_outage_for(view, f, ack))
         return view_was_minor_at(view, key, ack) || view_was_minor_at(view, ack->object, ack);
     if (f->state == STATE_CRITICAL)
-        return known_at(view, key, ack->since_wall_ms) != KNOWN_AS_CRITICAL;
+        return known_at(view, key, ack) != KNOWN_AS_CRITICAL;
     bool is_other = ack->about.check == NONE ? f->kind == FINDING_CHECK
                                              : f->kind != FINDING_CHECK && !f->is_of_check;
     return (is_other || ack->is_view_only) && f->cause == NONE &&
-           known_at(view, key, ack->since_wall_ms) == KNOWN_NOT;
+           known_at(view, key, ack) == KNOWN_NOT;
 }
 
 /* The silence of a check covers the problem that names it, whichever row shows that. */
