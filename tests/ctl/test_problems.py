@@ -231,7 +231,7 @@ def test_problems_are_acknowledged_by_name_filter_and_label(shop):
     shop.ctl("ack", "--label", "rack=r2", "--off")
     shop.headline("16 new problems")
     shop.ctl("downtime", "--label", "rack=r2", "--hours", "Monday - Sunday")
-    shop.headline("10 in downtime")
+    shop.headline("6 new problems, 16 acknowledged, 10 in downtime")
     shop.ctl("downtime", "--label", "rack=r2", "--hours", "mon-sun", "--off")
     shop.headline("16 new problems")
     for label, refusal in (("rack=r9", "no node or service"), (" ", "has to be a selector")):

@@ -23,6 +23,18 @@ TEST(page_and_message_lead_with_the_service_that_failed_first, .rows = 2)
     ASSERT_CONTAINS(pager.details, _i == 0 ? "web failed first of 2" : "batch failed first of 2");
 }
 
+TEST(a_dead_backend_precedes_the_errors_that_it_causes)
+{
+    on_call_begin();
+    fail_service(0);
+    pass_seconds(1);
+    report_failure(BATCH_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+    report_failure(BATCH_ON_N3, EPHOR__CAUSE__CAUSE_REFUSED);
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "] batch:");
+    ck_assert_ptr_null(strstr(pager.details, "failed first"));
+}
+
 TEST(simultaneous_and_distant_failures_have_no_first, .rows = 2)
 {
     on_call_begin();
@@ -42,20 +54,22 @@ static void follow_orders(void)
         continue;
 }
 
-TEST(a_standby_that_flaps_names_the_check_the_restarts_and_the_move)
+/* In the end, the member either flaps or stays down. */
+TEST(repeated_crashes_name_the_check_the_restarts_and_the_move, .rows = 2)
 {
-    on_call_policy()->services[0]->flaps_max = 4;
+    on_call_policy()->services[0]->flaps_max = _i == 0 ? 4 : 5;
     on_call_policy()->services[0]->flaps_window_ms = 600000;
     on_call_begin();
     for (int crash = 0; crash < 4; crash++) {
         report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
         follow_orders();
-        play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+        if (_i == 0 || crash < 3)
+            play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
         for (int second = 0; second < 20; second++)
             follow_orders();
     }
-    ASSERT_CONTAINS(pager.title, "no standby is ready");
-    ASSERT_CONTAINS(pager.details, "web/n1/http was last");
+    ASSERT_CONTAINS(pager.title, _i == 0 ? "no standby is ready" : "web on n1");
+    ASSERT_CONTAINS(pager.details, _i == 0 ? "web/n1/http was last" : "http fails");
     ASSERT_CONTAINS(pager.details,
                     "What Ephor did: restarted web on n1 3 times; moved web from n1 to n2\n");
 }

@@ -135,7 +135,7 @@ static void cluster_is_paused(void)
 
 static void service_is_paused(void)
 {
-    play_request(&play, EPHOR__VERB__PAUSE, "web", "");
+    play_request(&play, EPHOR__VERB__PAUSE_OBJECT, "web", "");
 }
 
 static void fence_fails(void)

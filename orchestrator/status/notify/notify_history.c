@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_history.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/budget.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,9 +21,13 @@ static void add_restarts(const struct view *view, int32_t member, int64_t since_
                          char text[LINE_SIZE])
 {
     const struct member *m = core_member(view->core, member);
+    const struct service *s = core_service(view->core, m->service);
     const struct budget *restarts = &core_member_more(view->core, m)->restarts;
     char clause[LINE_SIZE], times[32] = "";
-    uint32_t count = 0;
+    /* Earlier restarts matter if they have used up the budget, which is why this failure lasts. */
+    uint32_t used =
+        budget_used(restarts, view->core->at_ms, service_settings(s)->restart_window_ms);
+    uint32_t count = used >= service_settings(s)->restart_budget ? used : 0;
     while (count < restarts->count && view_wall_ms(view, restarts->at_ms[count]) >= since_wall_ms)
         count++;
     if (count == 0)
@@ -30,9 +35,8 @@ static void add_restarts(const struct view *view, int32_t member, int64_t since_
     if (count > 1)
         text_format(times, sizeof(times), " %s%u times", count == BUDGET_MAX ? "at least " : "",
                     count);
-    text_format(clause, sizeof(clause), "restarted %s on %s%s",
-                service_name(core_service(view->core, m->service)), view_node_name(view, m->node),
-                times);
+    text_format(clause, sizeof(clause), "restarted %s on %s%s", service_name(s),
+                view_node_name(view, m->node), times);
     append(text, clause);
 }
 
@@ -108,6 +112,8 @@ void notify_history_first(const struct view *view, const struct finding *finding
             first = f;
         }
     }
+    is_tied |= finding->has_head_start && !first->has_head_start &&
+               finding->down_ms - first->down_ms < HEAD_START_MS;
     if (causes > 1 && !is_tied)
         text_format(text, TEXT_SIZE, "%s failed first of %u services",
                     service_name(core_service(view->core, first->about.service)), count);

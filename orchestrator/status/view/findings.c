@@ -52,6 +52,7 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
         .about = about,
         .check = check,
         .note = NONE,
+        .has_head_start = is_down && named != NULL && view_cannot_connect(view, check),
         .down_ms = is_down ? core_service(view->core, about.service)->state_since_ms : NEVER_MS,
         .is_of_check =
             named != NULL && (!check_has_power(named) || !view_cannot_connect(view, check)),

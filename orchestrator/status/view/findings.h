@@ -14,6 +14,10 @@
 /* After a repair, what failed with it has this long to be checked again. */
 enum { RECHECK_MAX_MS = 600000 };
 
+/* A service that does not answer is more likely the culprit than one that answers with an error, so
+ * it counts as having failed this much earlier. Checks notice one event within such a time. */
+enum { HEAD_START_MS = 10000 };
+
 enum finding_kind {
     FINDING_NOTE,     /* rare, and described at once: view_add_note */
     FINDING_SERVICE,  /* it is not ok, or it flaps */
@@ -40,9 +44,11 @@ struct finding {
     enum finding_kind kind;
     enum state state;
     struct object about;
-    int32_t check;         /* the failing check that it names; NONE */
-    int32_t note;          /* in view.notes; NONE */
-    int64_t down_ms;       /* when its service ceased to serve; NEVER_MS for any other finding */
+    int32_t check;   /* the failing check that it names; NONE */
+    int32_t note;    /* in view.notes; NONE */
+    int64_t down_ms; /* when its service ceased to serve; NEVER_MS for any other finding */
+    bool has_head_start;
+    bool is_summary;       /* It only says that much has failed at once. */
     bool is_of_check;      /* that check is all that is wrong, and it is no outage of its target */
     bool is_notified_once; /* It causes no reminders. */
     /* problem_causes.c */

@@ -353,6 +353,8 @@ static void count_consequences(const struct links *l)
             list[root].consequences > list[largest].consequences)
             largest = root;
     }
+    if (many != NONE)
+        list[many].is_summary = true;
     if (many != NONE && explains_most(l->view, largest) &&
         links_add(l, many, largest, LINK_IMPLIED)) {
         list[many].root = largest;

@@ -211,7 +211,7 @@ static void judge_summary(struct view *view)
 {
     struct finding *many = NULL;
     for (struct finding *f = view->findings; f < view->findings + view->problem_total; f++) {
-        if (f->kind == FINDING_NOTE && view->notes[f->note].diagnosis.kind == DIAGNOSIS_MANY)
+        if (f->is_summary)
             many = f;
         else if (f->kind != FINDING_NOTE && f->state == STATE_CRITICAL && !finding_is_handled(f))
             return;

@@ -18,11 +18,15 @@ static int compare_roots(const struct finding *x, const struct finding *y)
 {
     if (x->group_state != y->group_state)
         return compare_states(x->group_state, y->group_state);
+    if (x->is_summary != y->is_summary)
+        return x->is_summary ? 1 : -1;
     if (x->kind == FINDING_SERVICE && y->kind == FINDING_SERVICE) {
         if (x->services_down != y->services_down)
             return x->services_down > y->services_down ? -1 : 1;
-        if (x->down_ms != y->down_ms)
-            return x->down_ms < y->down_ms ? -1 : 1;
+        int64_t x_ms = x->down_ms - (x->has_head_start ? HEAD_START_MS : 0);
+        int64_t y_ms = y->down_ms - (y->has_head_start ? HEAD_START_MS : 0);
+        if (x_ms != y_ms)
+            return x_ms < y_ms ? -1 : 1;
     }
     return x < y ? -1 : 1;
 }
