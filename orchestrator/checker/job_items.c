@@ -75,6 +75,7 @@ bool job_follow_items(struct jobs *jobs, struct job *job, const struct observati
     if (job->state == STATE_OK && job->opinion == STATE_OK) {
         free(more->items);
         more->items = NULL;
+        return false;
     }
     struct item_list *known = list_of(job, job->state), list = read_items(o);
     if (known == NULL || list.count == 0)

@@ -238,7 +238,6 @@ static bool run_check(struct site *site, uint32_t i, uint32_t seat, Ephor__Opini
     change->state = (Ephor__State)answer.state;
     change->cause = answer.cause;
     change->text = TEXT(answer.text);
-    change->item_bits = change->item_count = answer.cause == EPHOR__CAUSE__CAUSE_CERTIFICATE;
     return true;
 }
 

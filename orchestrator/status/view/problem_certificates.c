@@ -13,16 +13,32 @@ static bool reports_certificate(const struct core *core, const struct finding *f
            survey_views(core, f->check).by_cause[CAUSE_CERTIFICATE] != 0;
 }
 
-/* The item of a certificate is named after its end. A failed handshake has no item: it is about the
- * same certificate if it fails alike since the same time. */
+/* Plugins and passive results have no items. Returns the part of their output that is about the
+ * certificate: its end, if that is there. */
+static const char *certificate_text(const struct core *core, int32_t check, size_t *size)
+{
+    const char *output = core_check_more(core, core_check(core, check))->text;
+    const char *text = strcasestr(output, "certificate");
+    const char *end = text == NULL ? NULL : strstr(text, ", on ");
+    text = end != NULL ? end : text != NULL ? text : output;
+    *size = end != NULL ? strcspn(text, "Z") : strlen(text);
+    return text;
+}
+
+/* An item is named after the end of its certificate. "certificate has expired" names none: it is
+ * the same one if both began at the same time. */
 static bool is_same_certificate(const struct core *core, int32_t a, int32_t b)
 {
-    const struct check_more *one = core_check_more(core, core_check(core, a));
-    const struct check_more *other = core_check_more(core, core_check(core, b));
-    if (one->news.items.count == 1 && other->news.items.count == 1)
-        return one->news.items.first == other->news.items.first;
-    return strcmp(one->text, other->text) == 0 &&
-           llabs(core_check(core, a)->since_ms - core_check(core, b)->since_ms) < SAME_TIME_MS;
+    struct item_set of_a = core_check_more(core, core_check(core, a))->news.items;
+    struct item_set of_b = core_check_more(core, core_check(core, b))->news.items;
+    if (of_a.count == 1 && of_b.count == 1)
+        return of_a.first == of_b.first;
+    size_t size, other_size;
+    const char *text = certificate_text(core, a, &size);
+    const char *other = certificate_text(core, b, &other_size);
+    return size == other_size && memcmp(text, other, size) == 0 &&
+           (strpbrk(text, "0123456789") != NULL ||
+            llabs(core_check(core, a)->since_ms - core_check(core, b)->since_ms) < SAME_TIME_MS);
 }
 
 /* Returns `count` if it is none of them. */
