@@ -5,8 +5,10 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -183,17 +185,20 @@ static bool is_silently_down(const struct core *core, const struct object *objec
     return health.serving == SERVING_NO;
 }
 
-static bool has_lapses(const struct core *core, const struct object *object)
+static bool has_unexplained_moves(const struct core *core, const struct object *object)
 {
-    return object->service != NONE && object->member == NONE && object->vip == NONE &&
-           core_service_more(core, core_service(core, object->service))->stretches > 0;
+    char text[LINE_SIZE];
+    if (object->service == NONE || object->member != NONE || object->vip != NONE)
+        return false;
+    const struct service *s = core_service(core, object->service);
+    return lapses_problem(core, s, text) != NULL || address_check_problem(core, s, text) != NULL;
 }
 
 bool object_has_problem(const struct core *core, const struct object *object)
 {
     return object_state(core, object) != STATE_OK ||
            (core->rules >= RULES_HEALTH &&
-            (is_silently_down(core, object) || has_lapses(core, object))) ||
+            (is_silently_down(core, object) || has_unexplained_moves(core, object))) ||
            (core->rules >= RULES_BULK_SILENCES &&
             (object_flaps(core, object) || is_disputed(core, object)));
 }

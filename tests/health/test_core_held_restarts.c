@@ -48,6 +48,16 @@ TEST(a_timeout_after_the_return_counts_later, .rows = 2)
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 
+TEST(a_timeout_from_the_time_without_a_leader_counts_later, .rows = 2)
+{
+    begin();
+    bench_leader(&b, 1);
+    fails(ON_N1, _i ? CAUSE_REFUSED : CAUSE_SILENT);
+    ck_assert_int_eq(restarts(ON_N1), _i);
+    bench_wait(&b, RETURN_MS);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
 TEST(a_failure_during_maintenance_is_checked_again)
 {
     begin();

@@ -55,6 +55,18 @@ TEST(no_failback_leads_into_the_black_hole)
     ck_assert(!leaves("n2"));
 }
 
+TEST(the_member_that_was_left_stays_a_problem, .rows = 2)
+{
+    begin_with_page();
+    spread_if(_i);
+    leave_black_hole();
+    ck_assert(!is_explained(RULE_ADDRESS_CHECK, "has left n1"));
+    passes(PAGE);
+    ck_assert(bench_adopt(&b, &draft) && is_explained(RULE_ADDRESS_CHECK, "has left n1"));
+    bench_wait(&b, service_settings(core_service(b.core, 0))->moves_window_ms);
+    ck_assert(!is_explained(RULE_ADDRESS_CHECK, "has left n1"));
+}
+
 TEST(other_checks_of_an_address_move_nothing, .rows = 3)
 {
     begin_with_page();

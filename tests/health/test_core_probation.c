@@ -86,6 +86,14 @@ TEST(a_change_does_not_make_a_dead_standby_fit)
     ck_assert(!core_is_fit(b.core, ON_N2, NULL));
 }
 
+TEST(a_member_without_a_result_shares_the_probation)
+{
+    bench_open(&b, &draft);
+    passes(ON_N1);
+    apply(change_checks);
+    ck_assert(!check_has_power(core_check(b.core, ON_N2)));
+}
+
 static enum scope added_scope;
 
 static void add_check(struct core *core)

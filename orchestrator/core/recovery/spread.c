@@ -461,7 +461,11 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
         better_member_note_left(core, dependency_member_on(core, vip->service, vip->holder));
     if (is_gone)
         lapses_note_move(core, dependency_member_on(core, vip->service, vip->holder));
-    vip->has_moved_for_check |= d->rule == RULE_ADDRESS_CHECK;
+    if (d->rule == RULE_ADDRESS_CHECK) {
+        vip->has_moved_for_check = true;
+        s->cause = RULE_ADDRESS_CHECK;
+        s->from = dependency_member_on(core, vip->service, vip->holder);
+    }
     core->moves++;
     move_date(core, s);
     vip_release(core, vip, effects);

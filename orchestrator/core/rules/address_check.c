@@ -136,6 +136,22 @@ void address_check_note_move(struct core *core, int32_t head)
                 core_vip(core, i)->has_moved_for_check = true;
 }
 
+const char *address_check_problem(const struct core *core, const struct service *s,
+                                  char text[LINE_SIZE])
+{
+    if (s->cause != RULE_ADDRESS_CHECK || s->from == NONE || s->from == s->active ||
+        core_member_more(core, core_member(core, s->from))->left_until_ms <= core->at_ms)
+        return NULL;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->has_moved_for_check)
+            return NULL;
+    text_format(
+        text, LINE_SIZE,
+        _("it has left %s, where it failed through its address although the checks there passed"),
+        core_node_of(core, s->from)->name);
+    return text;
+}
+
 void address_check_review(struct core *core, const struct service *s)
 {
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {

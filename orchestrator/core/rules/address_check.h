@@ -22,6 +22,11 @@ bool address_check_holds(const struct core *core, const struct service *service,
 /* A service and its followers move by this rule. */
 void address_check_note_move(struct core *core, int32_t head);
 
+/* Describes the member that the last move has left with success, or returns NULL. No check shows
+ * its defect while it is a standby. */
+const char *address_check_problem(const struct core *core, const struct service *service,
+                                  char text[LINE_SIZE]);
+
 /* Allows another move to the addresses whose checks have passed. */
 void address_check_review(struct core *core, const struct service *service);
 

@@ -3,6 +3,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 static bool is_stale(const struct core *core, const struct member *m)
@@ -99,11 +100,30 @@ void evidence_ask(const struct core *core, const struct service *s, struct effec
         ask_list(core, core_vip(core, i)->checks, effects);
 }
 
+/* Opinions wait while there is no leader, so a failure of the network arrives after its end. */
+static bool is_from_before_election(const struct core *core, const struct member *m)
+{
+    enum { QUEUED_MS = 2000 };
+    if (core->rules < RULES_HEALTH || core->at_ms >= core->leads_ms + RETURN_MS ||
+        m->since_ms < core->leads_ms || m->since_ms >= core->leads_ms + QUEUED_MS ||
+        core_node(core, m->node)->reach != REACH_UP)
+        return false;
+    int32_t check = tally_worst(core, m->checks);
+    return check != NONE && core_check(core, check)->answers.lost != 0;
+}
+
 bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *trace,
                     struct decision *d)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
+    if (is_from_before_election(core, m)) {
+        rule_wake(d, core->leads_ms + RETURN_MS);
+        rule_decide(d, trace, RULE_STALE,
+                    "%s did not answer while there was no leader: waiting for new results",
+                    node->name);
+        return true;
+    }
     if (!is_stale(core, m) || node->reach == REACH_DOWN)
         return false;
     rule_wake(d, core_member_more(core, m)->stale_until_ms);

@@ -5,6 +5,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/lapses.h"
 
@@ -44,6 +45,8 @@ static void explain_restraint(const struct core *core, const struct service *s,
             decide_member(core, i, NULL, &d);
     if (decide_doubts_failure(d.rule) && d.rule != s->rule)
         rule_add(trace, d.rule, false, d.text);
+    if (address_check_problem(core, s, text) != NULL)
+        rule_add(trace, RULE_ADDRESS_CHECK, false, text);
     if (lapses_problem(core, s, text) != NULL)
         rule_add(trace, RULE_LAPSES, false, text);
 }

@@ -227,7 +227,8 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     to->phase = blank.phase;
     to->deadline_ms = blank.deadline_ms;
     to->order = blank.order;
-    to->cause = blank.cause;
+    if (to->cause != RULE_ADDRESS_CHECK) /* Its problem outlasts the move. */
+        to->cause = blank.cause;
     to->target = blank.target;
 }
 

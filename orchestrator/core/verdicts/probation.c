@@ -9,14 +9,19 @@
 #include <string.h>
 
 /* `told` outlasts a restart of the controllers, which is one way to apply a file. A standby that is
- * stopped on purpose is judged by the active member. */
+ * stopped on purpose is judged by the active member, and one without any result by the others. */
 static bool may_member_serve(const struct core *core, int32_t i)
 {
     const struct member *m = core_member(core, i);
     const struct service *s = core_service(core, m->service);
     if (s->run == RUN_ACTIVE && s->active != NONE)
         m = core_member(core, s->active);
-    return m->told != STATE_CRITICAL && (m->is_known || m->told != STATE_UNKNOWN);
+    if (m->is_known || m->told != STATE_UNKNOWN)
+        return m->told != STATE_CRITICAL;
+    for (int32_t other = s->member_first; other < s->member_first + s->member_count; other++)
+        if (core_member(core, other)->told <= STATE_WARNING)
+            return true;
+    return false;
 }
 
 static bool may_target_serve(const struct core *fresh, const struct check *check,

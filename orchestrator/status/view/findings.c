@@ -7,6 +7,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/lapses.h"
@@ -230,18 +231,27 @@ static void find_services(struct view *view)
     }
 }
 
-static void find_lapses(struct view *view)
+static void add_network_note(struct view *view, const struct service *s, const char *text,
+                             const char *advice)
+{
+    struct diagnosis *d = view_add_note(view, STATE_WARNING, service_name(s), "%s", text);
+    d->kind = DIAGNOSIS_NETWORK;
+    text_copy(d->next, sizeof(d->next), advice);
+}
+
+/* These moves have left members whose checks show nothing. */
+static void find_unexplained_moves(struct view *view)
 {
     for (int32_t i = 0; i < core_service_count(view->core); i++) {
         const struct service *s = core_service(view->core, i);
         char text[LINE_SIZE];
-        if (lapses_problem(view->core, s, text) == NULL)
-            continue;
-        struct diagnosis *d = view_add_note(view, STATE_WARNING, service_name(s), "%s", text);
-        d->kind = DIAGNOSIS_NETWORK;
-        text_copy(d->next, sizeof(d->next),
-                  _("look for packet loss or overload; with ephor-node, nodes keep their addresses "
-                    "without SSH"));
+        if (lapses_problem(view->core, s, text) != NULL)
+            add_network_note(view, s, text,
+                             _("look for packet loss or overload; with ephor-node, nodes keep "
+                               "their addresses without SSH"));
+        if (address_check_problem(view->core, s, text) != NULL)
+            add_network_note(view, s, text,
+                             _("check the MTU, firewall and listening addresses of that node"));
     }
 }
 
@@ -464,7 +474,7 @@ void findings_add_of_objects(struct view *view)
     find_fences(view);
     find_nodes(view);
     find_unready(view);
-    find_lapses(view);
+    find_unexplained_moves(view);
     find_members(view);
     find_checks(view);
 }
