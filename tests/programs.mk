@@ -384,7 +384,7 @@ test_observers_SOURCES = tests/unit/test_observers.c
 test_observers_CFLAGS = $(WITH_LITERALS)
 test_offer_SOURCES = tests/unit/test_offer.c
 test_opinion_SOURCES = tests/unit/test_opinion.c
-test_partial_failures_SOURCES = tests/health/test_window.c tests/health/test_better_member.c \
+test_partial_failures_SOURCES = tests/health/test_window.c tests/health/test_core_better_member.c \
 	tests/health/test_partial_problems.c tests/health/test_random_errors.c tests/health/random_errors.h \
 	tests/ctl/stage_policy.c
 test_other_machines_SOURCES = tests/unit/test_other_machines.c

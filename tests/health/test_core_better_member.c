@@ -137,7 +137,7 @@ static const struct {
     {FAILING_CLEARLY, 60, FAILING_PARTLY, 21, false},
 };
 
-TEST(a_member_is_left_only_for_a_clearly_better_one, .rows = COUNT_OF(comparisons))
+TEST(test_rule_38_a_member_is_left_only_for_a_clearly_better_one, .rows = COUNT_OF(comparisons))
 {
     begin();
     report(1, 1, comparisons[_i].standby, comparisons[_i].standby_percent);
