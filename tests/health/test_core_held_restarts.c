@@ -90,6 +90,24 @@ TEST(test_rule_40_a_restart_that_did_not_help_is_repeated_slowly)
     ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1);
 }
 
+/* Otherwise it would end at the next review, which comes sooner on a restarted controller. */
+TEST(a_shared_cause_ends_for_the_last_two_members_at_once)
+{
+    draft.nodes = 3;
+    draft.members[0][2] = 3;
+    begin();
+    bench_ask(&b, VERB_PAUSE, "", "");
+    fails(ON_N1, CAUSE_WRONG);
+    fails(ON_N2, CAUSE_WRONG);
+    bench_say(&b, 1, ON_N2, STATE_UNKNOWN);
+    bench_wait(&b, 1000);
+    bench_say(&b, 1, ON_N1, STATE_UNKNOWN);
+    const struct member *first = core_member(b.core, ON_N1);
+    ck_assert_int_eq(core_member_more(b.core, first)->shared_cause, RULE_ALIKE);
+    bench_wait(&b, core_member(b.core, ON_N2)->since_ms + RETURN_MS - b.at_ms);
+    ck_assert_int_eq(core_member_more(b.core, first)->shared_cause, RULE_NONE);
+}
+
 TEST(after_a_cure_the_others_are_restarted_if_they_still_fail, .rows = 2)
 {
     fail_together();

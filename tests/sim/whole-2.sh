@@ -14,4 +14,6 @@ done
 ./whole --servers 2 --scenario discovery --seed 12290057114 || exit 1
 # The same, and the controller that kept the address then becomes the leader.
 ./whole --servers 2 --seed 2035910758039 || exit 1
+# The cause of a failure changes while its member is UNKNOWN.
+./whole --servers 2 --scenario gray --seed 61000107 || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -53,7 +53,8 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
         newest == STATE_CRITICAL && check_vote(check) == STATE_CRITICAL &&
         !(core_member_more(core, m)->was_cut_off && may_be_of_network(change->cause));
     bool has_recovered = m->verdict <= STATE_WARNING && m->since_ms == core->at_ms;
-    if (m->verdict == STATE_CRITICAL) /* Rule 40 compares the causes, too. */
+    /* Rule 40 compares the causes, too, also those of a member that has become UNKNOWN. */
+    if (m->verdict == STATE_CRITICAL || core_member_more(core, m)->shared_cause != RULE_NONE)
         stale_service(core, m->service);
     if (is_stale(core, m) && (is_repeated || has_recovered)) {
         core_change_member(core, m)->stale_until_ms = 0;

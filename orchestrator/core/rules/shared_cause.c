@@ -98,11 +98,11 @@ static enum rule find_cause(const struct core *core, int32_t member)
     return has_alike(core, member) ? RULE_ALIKE : RULE_NONE;
 }
 
-void shared_cause_review(struct core *core, const struct service *s)
+/* Returns whether a cause has changed. */
+static bool review_members(struct core *core, const struct service *s)
 {
     bool can_act = s->can_restart || verdict_needs_reach(core, s);
-    if (core->rules < RULES_HEALTH)
-        return;
+    bool has_changed = false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         struct member *m = core_member(core, i);
         enum rule before = cause_of_member(core, m);
@@ -114,7 +114,17 @@ void shared_cause_review(struct core *core, const struct service *s)
             evidence_expire(core, i);
         if (s->is_tied)
             stale_tied(core);
+        has_changed = true;
     }
+    return has_changed;
+}
+
+/* The end of one member's cause may end that of an earlier member. The result must not depend on
+ * how often a controller reviews the service. */
+void shared_cause_review(struct core *core, const struct service *s)
+{
+    while (core->rules >= RULES_HEALTH && review_members(core, s))
+        continue;
 }
 
 int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
