@@ -133,8 +133,10 @@ static void on_repair(struct whole_call *call)
             probation_find_failing(core, core_member(core, active)->checks) == NONE)
             continue;
         struct whole_node *node = &whole->nodes[core_member(core, active)->node];
-        if (!node->is_down && whole_check_is_active(whole, i, node))
-            node->services[i] = WHOLE_RUNS;
+        if (node->is_down || !whole_check_is_active(whole, i, node))
+            continue;
+        node->services[i] = WHOLE_RUNS;
+        node->leads[i] = whole->profile.has_roles[i];
     }
 }
 
