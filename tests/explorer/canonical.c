@@ -98,8 +98,11 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
                       ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
                       : 0;
     s->state_since_ms = s->back_ms = 0;
-    s->verdict = STATE_OK;
-    s->rule = RULE_NONE;
+    if (!s->is_needed || s->verdict != STATE_CRITICAL) /* Rule 41 reads that. */
+        s->verdict = STATE_OK;
+    /* Without an active member, the verdict depends on whether it still waits for results. */
+    bool has_waited = s->rule != RULE_NONE && s->rule != RULE_WAITING;
+    s->rule = s->is_needed && has_waited ? RULE_PLACE : RULE_NONE;
     s->cause = cause_form(s);
     s->order = has_command ? rename_order(names, s->order) : 0;
     s->deadline_ms = future(s->deadline_ms, now_ms);
