@@ -262,6 +262,13 @@ static inline bool check_has_power(const struct check *check)
     return check->failover && check->probation == PROBATION_NONE;
 }
 
+/* A provisional OK lets a service start. It neither ends a problem nor proves a changed check. */
+static inline bool check_accepts_provisional(const struct core *core, const struct check *check)
+{
+    return core->rules < RULES_HEALTH || (check_has_power(check) && check->told != STATE_WARNING &&
+                                          check->told != STATE_CRITICAL);
+}
+
 /* The reverse of check_vote: returns the state that users see for an opinion or a doubt. */
 static inline enum state vote_shown(uint8_t vote, bool is_urgent)
 {

@@ -18,6 +18,7 @@ struct journal_line {
     char object[ID_SIZE];
     char text[LINE_SIZE];
     enum decided decided; /* It is not stored. */
+    uint32_t identity;    /* It is equal for equal decisions, and is not stored either. */
 };
 
 struct moved {        /* a service has ended a move on another node */

@@ -80,6 +80,8 @@ struct census_change { /* of what all observers say about one check; see struct 
     uint32_t watchers, silent, unconfirmed, urgent;
     uint32_t votes[3], newest[3], answers[3]; /* by enum state: OK, WARNING, CRITICAL */
     uint32_t failing[3], failing_percent;
+    struct item_set items; /* The last report that had any named them, with this state. */
+    uint32_t item_state;
 };
 
 struct member_ready { /* of the member of this service on one node, as that node says */
