@@ -259,7 +259,7 @@ static inline enum state check_vote(const struct check *check)
 /* May a failure of this check make its target critical, and so cause a restart or a move? */
 static inline bool check_has_power(const struct check *check)
 {
-    return check->failover && check->probation == PROBATION_NONE;
+    return check->failover && (check->probation == PROBATION_NONE || check->keeps_power);
 }
 
 /* A provisional OK lets a service start. It neither ends a problem nor proves a changed check. */

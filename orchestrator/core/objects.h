@@ -94,6 +94,7 @@ struct check {
           uint16_t said;         /* the seats that have an opinion, as bits */
           bool is_quiet : 1;     /* scratch of survey.c: distribution_is_quiet, as of `answers` */
           uint8_t probation : 2; /* enum probation */
+          bool keeps_power : 1;  /* It counts during its probation. */
           bool is_urgent; /* The verdict is CRITICAL, although the target serves: check_vote. */
         });
     struct answers answers;
@@ -119,14 +120,21 @@ struct partial {                /* of a check that fails now and then: verdicts/
     char failure[FAILURE_SIZE]; /* the output of that */
 };
 
+struct definition {      /* of a check, as far as it can make the check fail */
+    uint64_t digest;     /* 0: There is none. */
+    uint32_t timeout_ms; /* It is not in the digest, because a longer one does no harm. */
+};
+
 struct check_more { /* More state, for checks that are not simply OK. */
     struct partial partial;
     struct check_news news;
     struct census census;
-    uint64_t changed_index;  /* It is on probation since this policy; 0: It has not failed yet. */
-    bool is_of_observers;    /* The text is their census, not a controller's result. */
-    uint8_t resource;        /* enum resource, of the text */
-    uint8_t offender_size;   /* So many bytes at the start of the text name the worst item. */
+    uint64_t changed_index;    /* It is on probation since this policy; 0: It has not failed yet. */
+    struct definition trusted; /* It had this one before its probation. */
+    uint64_t restored_index;   /* This policy has brought that back; 0: None has. */
+    bool is_of_observers;      /* The text is their census, not a controller's result. */
+    uint8_t resource;          /* enum resource, of the text */
+    uint8_t offender_size;     /* So many bytes at the start of the text name the worst item. */
     uint8_t failing_percent; /* The controllers agree that it fails now and then; 0: They do not. */
     char text[TEXT_SIZE];    /* the newest output that was not OK; of a holder check, the newest */
 };
@@ -227,6 +235,7 @@ struct member {
         uint8_t rule;     /* enum rule, of the last decision about it */
         bool has_more;    /* scratch: see core_member_more */
         bool was_down;    /* It is UNKNOWN, and was CRITICAL before. */
+        bool had_peer;    /* When it was last seen to serve, another member served, too. */
         int64_t since_ms; /* of the verdict */
         int64_t wake_ms;  /* when to decide again; during a step, its deadline */
     });
@@ -245,6 +254,7 @@ struct member_more { /* More state, for members that have failed or were restart
     int64_t unconfirmed_stop_ms; /* when it is to be stopped (unconfirmed_stop.h); 0: never */
     int64_t stale_until_ms;      /* Until then, its failure has to be repeated (evidence.h). */
     bool was_cut_off;            /* A timeout does not repeat it. */
+    bool was_restarted;          /* No result repeats it. */
     uint8_t shared_cause;        /* enum rule: see shared_cause.h */
     bool has_lapsed;             /* It lost its addresses, but not its checks (lapses.h). */
     char unready[TEXT_SIZE]; /* why it could not take over, as its node reports; "": It could. */
