@@ -18,7 +18,8 @@ static void run_steps(const char *steps, const struct http_answer *answer)
     for (int i = 0; i <= HTTP_STEPS_MAX; i++) {
         struct http_request request = {
             .url = "http://a/{{t}}", .headers = "X: {{t}}", .body = "{{t}}"};
-        if (http_session_next(session, &request, &e) != ERR_OK)
+        http_session_advance(session);
+        if (http_session_prepare(session, &request, &e) != ERR_OK)
             break;
         /* No value can add a header, or leave its place in the URL or in a JSON string. */
         if (session->number == 0 &&

@@ -521,7 +521,7 @@ def a_full_disk_makes_a_controller_step_aside(lab):
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "none", state], check=True)
     try:
         for name in os.listdir(kept):
-            if name != "history":  # begins anew
+            if name != "history" and not name.startswith("names-"):  # they begin anew
                 shutil.copy2(os.path.join(kept, name), state)
         for name in [".", *os.listdir(state)]:
             os.chown(os.path.join(state, name), 64102, 64102)

@@ -35,7 +35,7 @@ static inline void batch_read_planned(struct change *change, int column)
 {
     bool is_partly = change->state == STATE_WARNING && column > 0 && column / 2 < 100;
     change->is_planned = column % 2 != 0;
-    change->failing_percent = is_partly ? (uint8_t)(column / 2) : 0;
+    change->failing_percent = (uint8_t)(is_partly ? column / 2 : 0);
 }
 
 struct batch_runs { /* of one check in a time of RUNS_S */
