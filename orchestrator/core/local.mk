@@ -44,11 +44,14 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/decide.c orchestrator/core/rules/decide.h \
 	orchestrator/core/rules/decide_allowed.c \
 	orchestrator/core/rules/decide_member.c \
+	orchestrator/core/rules/decide_move.c \
+	orchestrator/core/rules/decide_restart.c \
 	orchestrator/core/rules/decide_ties.c orchestrator/core/rules/decide_ties.h \
 	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
 	orchestrator/core/rules/evidence.c orchestrator/core/rules/evidence.h \
 	orchestrator/core/rules/explain.c \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
+	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/shared_cause.c orchestrator/core/rules/shared_cause.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \
@@ -80,5 +83,6 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/survey.c orchestrator/core/verdicts/survey.h \
 	orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/tally.h \
 	orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/vantage.h \
+	orchestrator/core/verdicts/verdict_outdated.c \
 	orchestrator/core/verdicts/window.c orchestrator/core/verdicts/window.h \
 	orchestrator/core/verdicts/verdict.c orchestrator/core/verdicts/verdict.h

@@ -38,6 +38,10 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/rules/address_check.c \
 	orchestrator/core/rules/decide_ties.c \
 	orchestrator/core/rules/evidence.c \
+	orchestrator/core/verdicts/verdict_outdated.c \
+	orchestrator/core/rules/decide_restart.c \
+	orchestrator/core/rules/decide_move.c \
+	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/lapses.c \
 	orchestrator/core/rules/shared_cause.c \
 	orchestrator/core/verdicts/probation.c \

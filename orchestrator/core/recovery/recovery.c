@@ -20,7 +20,6 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/decide.h"
-#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -261,7 +260,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     if (core->rules >= RULES_TRUTHFUL && s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING)
         s->wake_ms = NEVER_MS;
     if (effects != NULL) {
-        evidence_ask(core, s, effects);
+        verdict_ask_stale(core, s, effects);
         shared_cause_ask(core, service, effects);
     }
     wake_by(s, lapses_ms);

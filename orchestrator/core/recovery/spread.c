@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -454,7 +455,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
     if (is_failure && !is_gone && !is_one_incident(core, s))
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
     if (is_failure)
-        budget_leave(core, vip->holder);
+        common_cause_note_left(core, vip->holder);
     if (is_failure && !is_gone)
         vip->moved_ms = core->at_ms;
     if (move_limits_is_trial(d->rule))

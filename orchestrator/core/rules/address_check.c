@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/health.h"
 
 /* Returns a check that can move the address and whose result is at least so bad, or NULL. */
@@ -64,7 +65,7 @@ static const char *find_obstacle(const struct core *core, const struct vip *vip,
         rule_wake(d, due_ms > core->at_ms ? due_ms : NEVER_MS);
         return _("waiting for further results");
     }
-    if (dependency_find_failed(core, holder_of(core, vip)) != NONE)
+    if (shared_cause_find_dependency(core, holder_of(core, vip)) != NONE)
         return _("a service that it needs is down");
     if (vip_is_unseen(core, vip) || vip_is_unpublished(vip))
         return _("the address does not lead to that node alone");

@@ -1,8 +1,6 @@
 /* Budgets: the newest BUDGET_MAX times, newest first. */
 #include "orchestrator/core/rules/budget.h"
 
-#include "orchestrator/core/rules/common_cause.h"
-
 #include <string.h>
 
 void budget_spend(struct budget *budget, int64_t at_ms)
@@ -28,15 +26,4 @@ int64_t budget_next_ms(const struct budget *budget, int64_t at_ms, int64_t windo
     if (budget_used(budget, at_ms, window_ms) < max)
         return at_ms;
     return budget->at_ms[max - 1] + window_ms;
-}
-
-void budget_leave(struct core *core, int32_t node)
-{
-    node = common_cause_node(core, node);
-    for (int i = 0; i < BUDGET_MAX && core->left[i].node != NONE; i++)
-        if (core->left[i].node == node &&
-            core->left[i].at_ms + core->failed_nodes_window_ms > core->at_ms)
-            return;
-    memmove(&core->left[1], &core->left[0], sizeof(core->left) - sizeof(core->left[0]));
-    core->left[0] = (struct left_node){.node = node, .at_ms = core->at_ms};
 }

@@ -12,8 +12,4 @@ uint32_t budget_used(const struct budget *budget, int64_t at_ms, int64_t window_
 /* When the next one may be spent: at_ms if now, NEVER_MS if `max` is 0. max <= BUDGET_MAX. */
 int64_t budget_next_ms(const struct budget *budget, int64_t at_ms, int64_t window_ms, uint32_t max);
 
-/* Rule 29: services leave this node, since something failed there; many behind one parent that
- * failed are one. */
-void budget_leave(struct core *core, int32_t node);
-
 #endif

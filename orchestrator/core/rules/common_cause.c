@@ -3,6 +3,8 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 
+#include <string.h>
+
 enum { DEPTH_MAX = 16 };       /* of parents of parents: no network is that deep */
 enum { RECONNECT_MS = 15000 }; /* An actor has tried to log in again by then. */
 
@@ -94,6 +96,17 @@ int32_t common_cause_node(const struct core *core, int32_t node)
     for (int depth = 0; depth < DEPTH_MAX && common_cause_is_hidden(core, node); depth++)
         node = core_node(core, node)->parents[0];
     return node;
+}
+
+void common_cause_note_left(struct core *core, int32_t node)
+{
+    node = common_cause_node(core, node);
+    for (int i = 0; i < BUDGET_MAX && core->left[i].node != NONE; i++)
+        if (core->left[i].node == node &&
+            core->left[i].at_ms + core->failed_nodes_window_ms > core->at_ms)
+            return;
+    memmove(&core->left[1], &core->left[0], sizeof(core->left) - sizeof(core->left[0]));
+    core->left[0] = (struct left_node){.node = node, .at_ms = core->at_ms};
 }
 
 /* ---------------------------------------------------------------- rule 21 */

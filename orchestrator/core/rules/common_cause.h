@@ -24,6 +24,10 @@ int64_t common_cause_known_ms(const struct core *core, int32_t node);
  * The same one for all that hang on the same parents. */
 int32_t common_cause_node(const struct core *core, int32_t node);
 
+/* Rule 29: services leave this node, since something failed there; many behind one parent that
+ * failed are one. */
+void common_cause_note_left(struct core *core, int32_t node);
+
 /* When this member failed, if it should run; 0: it did not, or what it does is no matter. */
 int64_t common_cause_fall_ms(const struct core *core, int32_t member);
 

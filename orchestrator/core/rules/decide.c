@@ -4,7 +4,6 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/foreign_address.h"
-#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/spread.h"
@@ -14,7 +13,6 @@
 #include "orchestrator/core/rules/address_loss.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/command_limit.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide_ties.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -43,53 +41,6 @@ static void settle_no_candidate(const struct core *core, int32_t service, int32_
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit");
     else
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);
-}
-
-void decide_move(const struct core *core, struct rule_trace *trace, struct decision *d,
-                 enum rule rule, int32_t target, const char *why)
-{
-    if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
-        !site_allows_move(core, target, rule, trace, d))
-        return;
-    const char *name = core_node_of(core, target)->name;
-    if (core->rules >= RULES_HEALTH && fit_is_unmeasured(core, target))
-        rule_decide(d, trace, rule, "to %s, although its state is unknown (rule %d): %s", name,
-                    RULE_LAST_RESORT, why);
-    else
-        rule_decide(d, trace, rule, "to %s: %s", name, why);
-    d->acts = true;
-    d->target = target;
-}
-
-/* What may go on where it is active, on a node that cannot be asked: "run", "answer"; NULL: nothing
- * does. */
-static const char *what_goes_on(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    bool may_run = service_has_stop(s) && s->fencing != FENCING_NONE;
-    if (core_node(core, core_member(core, s->active)->node)->reach != REACH_DOWN)
-        return NULL;
-    return may_run                            ? C_("it may still", "run")
-           : vip_any_is_strict(core, service) ? C_("it may still", "answer")
-                                              : NULL;
-}
-
-/* Rules 16 and 31 before anything is begun. */
-bool decide_can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
-                      struct decision *d)
-{
-    const struct service *s = core_service(core, service);
-    int32_t i = core_member(core, s->active)->node;
-    const char *what = what_goes_on(core, service);
-    if (what != NULL)
-        return fence_frees(core, i, s, what, trace, d);
-    if (foreign_address_settles(core, service, RULE_STOP_FAILED, trace, d))
-        return false;
-    if (common_cause_is_hidden(core, i))
-        rule_pass(trace, RULE_HIDDEN,
-                  "%s may be healthy behind %s, which is down; waiting for that",
-                  core_node(core, i)->name, core_node(core, common_cause_node(core, i))->name);
-    return true;
 }
 
 /* ---------------------------------------------------------------- where a service belongs */
@@ -151,20 +102,6 @@ static void decide_place(const struct core *core, int32_t service, struct rule_t
     rule_pass(trace, RULE_WAITING, "all members have been checked");
     if (may_replace(core, service, trace, d) && has_turn(core, s, best, trace, d))
         decide_move(core, trace, d, RULE_PLACE, best, _("the best fit member"));
-}
-
-bool decide_is_stuck(const struct core *core, int32_t service)
-{
-    return what_goes_on(core, service) != NULL &&
-           !fence_can(core, core_member(core, core_service(core, service)->active)->node);
-}
-
-const char *decide_skippable_stop(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    bool is_skippable = s->phase == PHASE_STEADY && s->active != NONE && service_has_stop(s) &&
-                        !s->is_observed && (s->is_stop_failed || decide_is_stuck(core, service));
-    return is_skippable ? core_node(core, core_member(core, s->active)->node)->name : NULL;
 }
 
 /* If there is no other place, what is started and stopped, and has no command to restart it, is

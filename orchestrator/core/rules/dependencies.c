@@ -1,7 +1,5 @@
 #include "orchestrator/core/rules/dependencies.h"
 
-#include "orchestrator/core/verdicts/health.h"
-
 /* Rule 28: where a service is that is only observed is told, and may not be so. What acts has
  * nothing to do with it. */
 static bool minds(const struct core *core, int32_t service, int32_t other)
@@ -162,19 +160,4 @@ bool dependency_holds_actions(const struct core *core, int32_t service, struct t
     return (s->can_restart || s->run == RUN_ACTIVE || s->vips != NONE) &&
            (tie.kind == DEPENDENCY_INHIBITED_BY ||
             (tie.kind == DEPENDENCY_REQUIRES && minds(core, service, tie.other)));
-}
-
-/* A standby is not left alone for a service of its own group, which may be waiting for it. */
-int32_t dependency_find_failed(const struct core *core, int32_t member)
-{
-    int32_t service = core_member(core, member)->service;
-    const struct service *s = core_service(core, service);
-    const struct tie *ties = core_service_more(core, s)->ties;
-    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
-        if (dependency_holds_actions(core, service, ties[t]) &&
-            health_of_service(core, ties[t].other).serving == SERVING_NO &&
-            (s->active == member ||
-             dependency_head(core, ties[t].other) != dependency_head(core, service)))
-            return ties[t].other;
-    return NONE;
 }

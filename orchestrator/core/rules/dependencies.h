@@ -52,7 +52,4 @@ int64_t dependency_clear_ms(const struct core *core, int32_t service);
 /* Rule 41: does a failure at the other end of this tie hold back actions on the service? */
 bool dependency_holds_actions(const struct core *core, int32_t service, struct tie tie);
 
-/* Returns such a service that is down and that this member needs, or NONE. */
-int32_t dependency_find_failed(const struct core *core, int32_t member);
-
 #endif

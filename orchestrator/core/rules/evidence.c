@@ -84,23 +84,6 @@ bool evidence_is_asked(const struct core *core, const struct check *check)
     return check->scope == SCOPE_MEMBER && has_just_expired(core, core_member(core, check->target));
 }
 
-/* Half of the room is left for the verdicts that change. */
-static void ask_list(const struct core *core, int32_t i, struct effects *effects)
-{
-    for (; i != NONE && effects->touched_count < EFFECTS_MAX / 2; i = core_check(core, i)->next)
-        if (evidence_is_asked(core, core_check(core, i)))
-            verdict_touch(effects, (uint32_t)i);
-}
-
-void evidence_ask(const struct core *core, const struct service *s, struct effects *effects)
-{
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->verdict == STATE_CRITICAL)
-            ask_list(core, core_member(core, i)->checks, effects);
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        ask_list(core, core_vip(core, i)->checks, effects);
-}
-
 /* Opinions wait while there is no leader, so a failure of the network arrives after its end. */
 static bool is_from_before_election(const struct core *core, const struct member *m)
 {

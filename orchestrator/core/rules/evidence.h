@@ -14,10 +14,8 @@ void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off);
 /* Call this for each reported opinion, after the verdicts were updated. */
 void evidence_note_opinion(struct core *core, const struct opinion_change *change);
 
-/* Has the last fact made the failure of this check stale? evidence_ask sends those of a service to
- * the checkers. */
+/* Has the last fact made the failure of this check stale? */
 bool evidence_is_asked(const struct core *core, const struct check *check);
-void evidence_ask(const struct core *core, const struct service *service, struct effects *effects);
 
 /* Settles the decision by rule 39 if the failure of this member is stale. */
 bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *trace,

@@ -3,6 +3,7 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/lapses.h"
 
 /* Rule 10: next_ms is when the next move may be made. */
@@ -92,5 +93,5 @@ void move_limits_spend(struct core *core, int32_t service)
     if (cause == RULE_ADDRESS_CHECK)
         address_check_note_move(core, service);
     if (is_failure && s->target != s->from)
-        budget_leave(core, core_member(core, s->from)->node);
+        common_cause_note_left(core, core_member(core, s->from)->node);
 }

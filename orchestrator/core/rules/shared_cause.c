@@ -4,6 +4,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -88,12 +89,27 @@ static int64_t refuted_ms(const struct core *core, const struct member *m)
     return at_ms;
 }
 
+/* A standby is not left alone for a service of its own group, which may be waiting for it. */
+int32_t shared_cause_find_dependency(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    const struct tie *ties = core_service_more(core, s)->ties;
+    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
+        if (dependency_holds_actions(core, service, ties[t]) &&
+            health_of_service(core, ties[t].other).serving == SERVING_NO &&
+            (s->active == member ||
+             dependency_head(core, ties[t].other) != dependency_head(core, service)))
+            return ties[t].other;
+    return NONE;
+}
+
 static enum rule find_cause(const struct core *core, int32_t member)
 {
     if (!fails_by_itself(core, member) ||
         core->at_ms >= refuted_ms(core, core_member(core, member)))
         return RULE_NONE;
-    if (dependency_find_failed(core, member) != NONE)
+    if (shared_cause_find_dependency(core, member) != NONE)
         return RULE_DEPENDENCY;
     return has_alike(core, member) ? RULE_ALIKE : RULE_NONE;
 }
@@ -285,7 +301,7 @@ bool shared_cause_holds(const struct core *core, int32_t member, struct rule_tra
     if (cause != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
                (cause == RULE_ALIKE && holds_alike(core, member, trace, d));
-    int32_t needed = dependency_find_failed(core, member);
+    int32_t needed = shared_cause_find_dependency(core, member);
     if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */
         d->rule = RULE_WAITING;
     else

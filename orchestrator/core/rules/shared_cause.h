@@ -9,6 +9,9 @@
 /* Updates member_more.shared_cause of all members. If one ends, the failure is stale (rule 39). */
 void shared_cause_review(struct core *core, const struct service *service);
 
+/* Returns a service that is down and that this member needs, or NONE. */
+int32_t shared_cause_find_dependency(const struct core *core, int32_t member);
+
 /* Returns when time alone may end one of them, or NEVER_MS. */
 int64_t shared_cause_next_ms(const struct core *core, const struct service *service);
 

@@ -12,7 +12,6 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
@@ -238,24 +237,6 @@ static void ask_siblings(const struct core *core, const struct check *check,
     int32_t i = check->scope == SCOPE_MEMBER ? core_member(core, check->target)->checks : NONE;
     for (; i != NONE && effects->touched_count < EFFECTS_MAX / 2; i = core_check(core, i)->next)
         verdict_touch(effects, (uint32_t)i);
-}
-
-bool verdict_is_outdated(const struct core *core, int32_t number)
-{
-    const struct check *check = core_check(core, number);
-    if (evidence_is_asked(core, check) || shared_cause_is_asked(core, check))
-        return true;
-    if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
-        return false;
-    for (int32_t i = core_member(core, check->target)->checks; i != NONE;
-         i = core_check(core, i)->next) {
-        const struct check *other = core_check(core, i);
-        if (other->since_ms == core->at_ms &&
-            (check_vote(other) == STATE_CRITICAL ? check_vote(check) != STATE_CRITICAL
-                                                 : survey_has_bad_opinion(core, number)))
-            return true;
-    }
-    return false;
 }
 
 /* How many answers a doubt needs hangs on the verdict that it contradicts, so that a new one may
@@ -585,10 +566,4 @@ uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t
     bool is_settled =
         count > 0 && at_ms - falls->at_ms[0] >= service_settings(s)->flaps_window_ms / 2;
     return count < service_settings(s)->flaps_max || is_settled ? 0 : count;
-}
-
-bool verdict_needs_reach(const struct core *core, const struct service *service)
-{
-    return service->run == RUN_ACTIVE || service->vips != NONE ||
-           (core->rules >= RULES_RESTRAINT && service->can_promote);
 }

@@ -33,12 +33,20 @@ void verdict_ask(const struct core *core, int32_t first, struct effects *effects
 uint32_t verdict_flaps(const struct core *core, const struct service *service, int64_t at_ms);
 
 /* Does anything about this service have to be worked by the actor (addresses, commands)? */
-bool verdict_needs_reach(const struct core *core, const struct service *service);
+static inline bool verdict_needs_reach(const struct core *core, const struct service *service)
+{
+    return service->run == RUN_ACTIVE || service->vips != NONE ||
+           (core->rules >= RULES_RESTRAINT && service->can_promote);
+}
 
 /* core_member_text as a clause that can follow "because": "check http is critical on n1: timeout".
  */
 const char *verdict_explain_member(const struct core *core, int32_t member, char text[TEXT_SIZE]);
 /* Should it run now, because another check of its member has just changed, or by rule 39? */
 bool verdict_is_outdated(const struct core *core, int32_t check);
+
+/* Sends the checks of this service that rule 39 has just made stale to the checkers. */
+void verdict_ask_stale(const struct core *core, const struct service *service,
+                       struct effects *effects);
 
 #endif

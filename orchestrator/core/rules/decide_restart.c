@@ -1,0 +1,86 @@
+/* Rule 9: a failed member is restarted first, unless its node or its limits forbid that. */
+#include "orchestrator/core/rules/decide.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
+
+/* Could another member do its work, if this one is not restarted again? */
+static bool has_elsewhere(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    int32_t head = dependency_head(core, service);
+    const struct service *s = core_service(core, service);
+    if (s->is_spread)
+        return fit_best(core, service, member) != NONE;
+    if (s->active != member)
+        return true;
+    int32_t best = fit_best(core, head, core_service(core, head)->active);
+    return best != NONE && (!site_is_other(core, best) ||
+                            service_settings(core_service(core, head))->site_moves_max > 0);
+}
+
+const char *decide_restart_obstacle(const struct core *core, int32_t member, struct decision *d,
+                                    char text[LINE_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    int64_t next_ms =
+        budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
+                       service_settings(s)->restart_window_ms, service_settings(s)->restart_budget);
+    struct decision held;
+    char wait[32];
+    if (!s->can_restart)
+        return _("no restart command is configured");
+    if (s->phase != PHASE_STEADY)
+        return _("the service is being moved");
+    if (s->run == RUN_ACTIVE && s->active != member)
+        return _("it runs on the active member only");
+    if (decide_is_held(core, m->node, m->service, NULL, &held)) {
+        text_copy(text, LINE_SIZE, held.text);
+        return text;
+    }
+    if (node->in_maintenance)
+        return _("its node is in maintenance");
+    if (node->verdict == STATE_CRITICAL)
+        return _("its node is down");
+    if (node->reach != REACH_UP) {
+        text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
+                    node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
+        return text;
+    }
+    if (s->active != member && core->at_ms < node->reach_since_ms + RETURN_MS) {
+        rule_wake(d, node->reach_since_ms + RETURN_MS);
+        return _("its node returned a moment ago; waiting for new results of its checks");
+    }
+    uint32_t tries = core_member_more(core, m)->tries;
+    if (tries >= service_settings(s)->restart_tries && has_elsewhere(core, member)) {
+        text_format(text, LINE_SIZE, _("restarted %u of %u times in this incident"), tries,
+                    service_settings(s)->restart_tries);
+        return text;
+    }
+    /* Another member that becomes fit later forbids it, also while that one's service moves. */
+    if (tries >= service_settings(s)->restart_tries && core->rules >= RULES_SAFE)
+        rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
+    if (next_ms > core->at_ms) {
+        if (next_ms == NEVER_MS)
+            return _("the policy allows no restarts");
+        rule_wake(d, next_ms);
+        text_format(text, LINE_SIZE,
+                    _("all %u restarts of the period are used; the next one is possible in %s"),
+                    service_settings(s)->restart_budget, rule_time_left(core, next_ms, wait));
+        return text;
+    }
+    return NULL;
+}
+
+bool decide_can_restart(const struct core *core, int32_t member)
+{
+    struct decision unused = {.wake_ms = NEVER_MS};
+    char text[LINE_SIZE];
+    return decide_restart_obstacle(core, member, &unused, text) == NULL;
+}

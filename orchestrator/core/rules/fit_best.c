@@ -1,0 +1,46 @@
+/* These functions choose among the members that are fit. */
+#include "orchestrator/core/rules/fit.h"
+
+#include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/sites.h"
+
+/* A service that is to run once, and that nobody has placed yet: does it run here already? */
+static bool runs_here(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
+}
+
+static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t site)
+{
+    const struct member *x = core_member(core, a), *y = core_member(core, b);
+    if (runs_here(core, a) != runs_here(core, b))
+        return runs_here(core, a);
+    if (fit_is_unmeasured(core, a) != fit_is_unmeasured(core, b))
+        return fit_is_unmeasured(core, b);
+    if (fit_is_ready(core, a) != fit_is_ready(core, b))
+        return fit_is_ready(core, a);
+    bool is_near = core_node(core, x->node)->site == site;
+    if (site != NO_SITE && is_near != (core_node(core, y->node)->site == site))
+        return is_near;
+    if (better_member_penalty(core, a) != better_member_penalty(core, b))
+        return better_member_penalty(core, a) < better_member_penalty(core, b);
+    return x->priority > y->priority;
+}
+
+int32_t fit_best(const struct core *core, int32_t service, int32_t except)
+{
+    return fit_best_near(core, service, except, site_of_service(core, core_service(core, service)));
+}
+
+int32_t fit_best_near(const struct core *core, int32_t service, int32_t except, uint8_t site)
+{
+    const struct service *s = core_service(core, service);
+    int32_t best = NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != except && core_is_fit(core, i, NULL) &&
+            (best == NONE || is_better(core, i, best, site)))
+            best = i;
+    return best;
+}
