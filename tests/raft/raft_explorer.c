@@ -9,6 +9,7 @@
 #include "tests/raft/raft_search.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #ifdef PLANTED_EXPECTS
@@ -205,19 +206,21 @@ int main(int argc, char **argv)
     const char *violated;
     const char *only = argc > 1 ? argv[1] : PLANTED_PLAN;
     bool is_long = strcmp(only, "--long") == 0;
+    const char *wanted = getenv("EXPLORE_STATES");
+    uint32_t max = wanted == NULL ? STATES_MAX / SLOWER : (uint32_t)strtoul(wanted, NULL, 10);
     if (is_long)
         violated = run(long_plans, sizeof(long_plans) / sizeof(long_plans[0]), LONG_STATES_MAX, "",
                        &total);
     else
-        violated = run(plans, sizeof(plans) / sizeof(plans[0]), STATES_MAX / SLOWER, only, &total);
+        violated = run(plans, sizeof(plans) / sizeof(plans[0]), max, only, &total);
     if (total == 0 && only[0] != '\0') /* one of the long ones */
         violated = run(long_plans, sizeof(long_plans) / sizeof(long_plans[0]), LONG_STATES_MAX,
                        only, &total);
     if (IS_PLANTED)
         return judge_planted(violated);
     printf("%llu states\n", (unsigned long long)total);
-    if (SLOWER > 1)
-        printf("built with sanitizers: at most %d states a plan\n", STATES_MAX / SLOWER);
+    if (max < STATES_MAX)
+        printf("at most %u states a plan\n", max);
     else if (violated == NULL && !is_long && only[0] == '\0' && total < TOTAL_AT_LEAST) {
         printf("there have been %d: something is not explored any more\n", TOTAL_AT_LEAST);
         return 1;

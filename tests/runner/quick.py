@@ -13,6 +13,7 @@ SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many sec
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
 SIMULATORS = ("sim", "whole", "whole_rules_16")  # Scripts among the virtual tests start them.
+BRIEF = ("SEEDS_DIVISOR=10", "EXPLORE_STATES=30000")  # CI repeats each search at its full size.
 
 
 def make(build: str, *arguments: str) -> list[str]:
@@ -31,24 +32,28 @@ class Makefile:
         self.fast, self.virtual = self.lists["FAST_TESTS"], self.lists["VIRTUAL_TESTS"]
         self.others = [test for test in self.lists["TESTS"] if test not in self.fast + self.virtual]
 
-    def jobs(self, tests: list[str], *targets: str, computes: bool = False) -> list[Job]:
+    def jobs(self, tests: list[str], *targets: str, computes: bool = False, is_brief: bool = False) -> list[Job]:
         """`targets` are built in addition to the tests themselves."""
         prepare = make(self.build, "programs", f"WANTED={' '.join((*targets, *tests))}")
+        variables = [*self.lists["TEST_VARIABLES"], *(BRIEF if is_brief else ())]
+        folder = "brief" if is_brief else os.path.basename(self.build)
 
         def command(test: str) -> list[str]:
             program = os.path.join(TOP if test.startswith("tests/") else ".", test)
-            return as_owner(self.build, f"srcdir={TOP}", *self.lists["TEST_VARIABLES"], program)
-        return [Job(f"{os.path.basename(self.build)}/{test}", command(test), 30, COMPUTING_LIMIT_S if computes else 900,
+            return as_owner(self.build, f"srcdir={TOP}", *variables, program)
+        return [Job(f"{folder}/{test}", command(test), 30, COMPUTING_LIMIT_S if computes else 900,
                     prepare=prepare, computes=computes) for test in tests]
 
     def fast_jobs(self, tests: list[str]) -> list[Job]:
         return self.jobs(tests, "$(FAST_NEEDS)", computes=True)
 
-    def virtual_jobs(self) -> list[Job]:
-        """The planted bugs take long to build, so the other tests do not wait for them."""
-        bugs = [test for test in self.virtual if test.endswith(".bug")]
-        return (self.jobs([test for test in self.virtual if test not in bugs], *SIMULATORS, computes=True)
-                + self.jobs(bugs, computes=True))
+    def search_jobs(self, is_brief: bool = False) -> list[Job]:
+        """Explorers and simulations."""
+        searches = [test for test in self.virtual if not test.endswith(".bug")]
+        return self.jobs(searches, *SIMULATORS, computes=True, is_brief=is_brief)
+
+    def planted_jobs(self) -> list[Job]:
+        return self.jobs([test for test in self.virtual if test.endswith(".bug")], computes=True)
 
 
 def list_scenarios(build: str, tier: str, runner: str = "lab/run.py") -> list[Job]:
@@ -91,7 +96,7 @@ def list_stages(build: str) -> list[Parts]:
     return [{"lint": list_lint(build),
              "fast": sanitized.fast_jobs(sanitized.fast) + shipped.fast_jobs(only_shipped(shipped.fast))},
             {"programs": shipped.jobs(only_shipped(shipped.others), "$(SHIPPED_NEEDS)") + programs,
-             "virtual": shipped.virtual_jobs(),
+             "virtual": shipped.search_jobs(is_brief=True) + shipped.planted_jobs(),
              "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
                                                       for job in list_scenarios(sanitized.build, "sanitized")],
              "world": [Job("world", [*world, "--tier", "quick"], 30)],

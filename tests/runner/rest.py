@@ -83,9 +83,9 @@ def list_system(build: str) -> Parts:
     return {"system": [Job("system_test", [*command, str(read_commit()[1])], 660, limit=2400, alone=True)]}
 
 
-def list_sanitized(build: str) -> Parts:
-    """The explorers and simulations once more, with sanitizers."""
-    return {"sanitized": Makefile(os.path.join(build, "asan")).virtual_jobs()}
+def list_searches(build: str) -> Parts:
+    """The explorers and simulations at their full size, and with sanitizers."""
+    return {"searches": Makefile(build).search_jobs(), "sanitized": Makefile(os.path.join(build, "asan")).search_jobs()}
 
 
 def list_compilers(build: str) -> Parts:

@@ -138,8 +138,10 @@ class Quick(Case):
         self.assertTrue(all(first.values()) and all(second.values()))
         names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
                  for job in first["fast"] + second["programs"] + second["virtual"]]
-        self.assertEqual(names, ["asan/fast", "large", "script", "asan/large", "asan/unit", "sim"])
-        self.assertEqual([job.name for job in rest.list_sanitized(self.folder)["sanitized"]], ["asan/sim"])
+        self.assertEqual(names, ["asan/fast", "large", "script", "asan/large", "asan/unit", "brief/sim"])
+        (full,), (sanitized,) = rest.list_searches(self.folder).values()
+        self.assertEqual([full.name, sanitized.name], [f"{os.path.basename(self.folder)}/sim", "asan/sim"])
+        self.assertEqual(set(second["virtual"][0].command) - set(full.command), set(quick.BRIEF))
 
     def test_every_file_of_tests_is_declared(self):
         declared = subprocess.run(["cat", "Makefile", f"{TESTS}/runner/rest.py"], capture_output=True, text=True,
