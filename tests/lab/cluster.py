@@ -6,7 +6,7 @@ import shutil
 import signal
 import subprocess
 
-from lab import HANG_S, TOP, Failed, Late, ask, claim, ctl_failure, free_port, wait_for
+from lab import HANG_S, TOP, Failed, Late, ask, catch_up, claim, ctl_failure, free_port, wait_for
 
 
 VIEWS = {("status",): "status", ("cluster", "status"): "cluster"}
@@ -105,7 +105,11 @@ class Controller:
                 return member
         return None
 
+    def catch_up(self):
+        return catch_up(os.path.join(self.home, "ctl.sock"))
+
     def log_index(self):
+        """The quorum process reports it once a second; catch_up returns the current one."""
         return self.cluster().get("log", {}).get("applied_index", 0)
 
     def pid_of(self, role):
@@ -203,7 +207,7 @@ class Cluster:
         return next(c for c in self.running() if c is not leader)
 
     def agree(self, seconds=HANG_S):
-        """All that run have applied the same, and say so of each other."""
+        """All that run follow the log. They may still lack its last entries, for which catch_up waits."""
         def look():
             indices = {c.name: c.log_index() for c in self.running()}
             return max(indices.values()) - min(indices.values()) <= 3 and min(indices.values()) > 0

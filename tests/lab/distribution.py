@@ -61,9 +61,9 @@ def checks_are_distributed(lab: Any) -> None:
     leader, other = cluster.leader(), cluster.follower()
     why = leader.ctl("why", "node/n1/info0").stdout
     claim(f"Runs on {first['node/n1/info0']}: it cannot trigger a failover" in why, why)
-    index = leader.log_index()
+    index = leader.catch_up()
     results_go_on(other)
-    claim(leader.log_index() - index < COUNT // 2, "results are written to the log")
+    claim(leader.catch_up() - index < COUNT // 2, "results are written to the log")
 
     begin = newest(cluster)
     for name in (other.name, "c4"):
@@ -80,7 +80,8 @@ def checks_are_distributed(lab: Any) -> None:
     claim(all(rest[check] == name for check, name in first.items() if name != other.name),
           f"more than the share of {other.name} has moved")
     other.start()
-    claim(shares(other, everyone) == first, "it did not get its share back")
+    # Controllers return their part at once. The observer learns of it with the leader's next periodic update.
+    wait_for("it has its share back", lambda: shares(other, everyone) == first)
     claim_no_false_verdict(cluster, begin)
 
     lab.lab("break-service", 1)

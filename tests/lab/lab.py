@@ -91,6 +91,11 @@ def ask(path, view):
         connection.close()
 
 
+def catch_up(path):
+    """Waits until that controller shows all that is committed, and returns the index of its last entry."""
+    return wait_for("a consistent read", lambda: ask(path, "cluster?consistent=1"))["log"]["applied_index"]
+
+
 class Tool:
     """A program beside the test that prints lines of JSON, until its standard input ends."""
 
@@ -331,8 +336,9 @@ class Lab:
 
     def settled(self, node="n1", seconds=HANG_S):
         """The service is steady on `node`, which holds the address, and both nodes work."""
+        # The order matters: when the last node is reached, the address is granted again with it as a partner.
         wait_for(f"web is steady on {node} and all is well",
-                 lambda: self.is_settled(node) and self.all_ok(), seconds)
+                 lambda: self.all_ok() and self.is_settled(node), seconds)
 
     # -- the world
 
