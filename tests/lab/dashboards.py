@@ -96,10 +96,7 @@ def dashboards_and_alerts_show_a_failover(lab):
         for key in [key for key, expression in asked.items() if ask(prometheus, expression, begin) > 0]:
             del asked[key]
         return asked.keys() - EMPTY
-    try:
-        wait_for("every panel has data", lambda: not unanswered())
-    finally:
-        claim(not unanswered(), f"no data for {sorted(asked.keys() - EMPTY)}")
+    wait_for(lambda: f"data for {sorted(asked.keys() - EMPTY)}", lambda: not unanswered())
     for group in prometheus.get("/api/v1/rules")["data"]["groups"]:
         for rule in group["rules"]:
             claim(rule["health"] == "ok", f"{rule['name']}: {rule.get('lastError')}")

@@ -39,10 +39,7 @@ def says(lab, n, name, state, text, seconds=20):
     def look():
         check = check_of(lab, n, name)
         return check["state"] == state and text in check["output"]
-    try:
-        wait_for("", look, seconds)
-    except Exception as e:
-        claim(False, f"not {state} '{text}': {check_of(lab, n, name)} ({e})")
+    wait_for(lambda: f"{state} '{text}' instead of {check_of(lab, n, name)}", look, seconds)
 
 
 @scenario(edits=EDITS, settle=False, seconds=25)
@@ -75,13 +72,13 @@ def nodes_answer_checks(lab):
     behave(lab, 1, "echo fine")
     says(lab, 1, "own", "ok", "fine")
 
-    lab.lab("stop-service", 2)
+    lab.lab("break-service", 2)  # Otherwise Ephor could restart it between two runs of the check.
     says(lab, 2, "nginx", "critical", "0 processes are called nginx")
     lab.lab("cut", 2)
     says(lab, 2, "nginx", "unknown", "")
     says(lab, 2, "own", "unknown", "")
     lab.lab("heal", 2)
-    lab.lab("start-service", 2)
+    lab.mend(2)
     says(lab, 2, "own", "ok", "PROBE OK - [n2]", 60)
     os.kill(lab.process("actor")["pid"], 9)
     wait_for("another actor", lambda: lab.process("actor")["restarts"] > 0)
