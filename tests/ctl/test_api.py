@@ -192,7 +192,8 @@ def https_is_renewed_without_a_gap(daemon):
 def haproxy_state(daemon, service="web", backend="all", path="haproxy.sock", field="status"):
     """Operational and administrative state, as HAProxy's own page has them."""
     with socket.socket(socket.AF_UNIX) as s:
-        s.connect(daemon.path(path))
+        if s.connect_ex(daemon.path(path)) != 0:
+            return ""
         s.sendall(b"show stat\n")
         text = b"".join(iter(lambda: s.recv(65536), b"")).decode()
     names, *rows = [line.split(",") for line in text.strip().split("\n")]
@@ -221,7 +222,6 @@ listen all
 """)
     haproxy = daemon.spawn("haproxy", "-db", "-f", daemon.path("haproxy.cfg"))
     try:
-        wait_for("HAProxy is there", lambda: os.path.exists(daemon.path("haproxy.sock")))
         wait_for("HAProxy has it up", lambda: haproxy_state(daemon) == "UP")
         daemon.ctl("maintenance", "n1", "--yes")
         wait_for("HAProxy drains it", lambda: haproxy_state(daemon, "pool", field="weight") == "0")
@@ -269,7 +269,6 @@ defaults
     def state(backend, server, field="status"):
         return haproxy_state(daemon, server, backend, "manual.sock", field)
     try:
-        wait_for("HAProxy is there", lambda: os.path.exists(daemon.path("manual.sock")))
         wait_for("option httpchk finds it up", lambda: "L7OK" in state("by_http", "n1", "check_status"))
         claim(state("by_http", "n1") == "UP", "option httpchk takes the backend down")
         wait_for("the agent has answered", lambda: "L7OK" in state("by_agent", "n1", "agent_status"))

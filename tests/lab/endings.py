@@ -109,12 +109,16 @@ def nothing_is_left_however_a_scenario_ends(lab: Lab) -> None:
 @scenario(settle=False, seconds=20)
 def a_node_that_starts_too_late_is_ended(lab: Lab) -> None:
     """On a busy machine; by lab.sh itself, which is also used by hand."""
+    # Without a start of nginx that hangs, the node could be ready before the signal. See contained.sh for the mount.
+    with open("/run/hangs", "w", encoding="ascii") as f:
+        f.write("#!/bin/sh\nexec sleep infinity\n")
+    subprocess.run(["mount", "--bind", f.name, os.path.join(TOP, "etc/lab/nginx-ctl")], check=True)
     watch = Watch(lab)
     folder = lab.path("late")
     log = os.path.join(folder, "n1", "sshd.log")
     env = dict(lab.env, LAB_PREFIX="ephor-late", LAB_PATIENCE="8")
     with subprocess.Popen([LAB, "up", folder], env=env, stderr=subprocess.PIPE, text=True) as up:
-        wait_for("n1 is being started", lambda: os.path.exists(log), every=0)
+        wait_for("n1 is being started", lambda: os.path.exists(log))
         with open(os.path.join(folder, "n1", "init.pid"), encoding="ascii") as f:
             os.kill(int(f.read()), signal.SIGSTOP)
         _, problem = up.communicate()

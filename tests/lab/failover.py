@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from fast_profile import lease_ms
-from lab import claim, claim_kept, claim_released, no_lapse, stays, wait_for
+from lab import catch_up, claim, claim_kept, claim_released, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 
@@ -93,6 +93,7 @@ def announcement_changes_the_clients_neighbour(lab):
 
 def keep_journal(lab, before):
     """The journal still tells all that it told before, in the same words."""
+    catch_up(lab.path("ctl.sock"))
     after = {(line["index"], line["line"]): line["text"] for line in lab.journal()}
     for line in before:
         claim(after.get((line["index"], line["line"])) == line["text"],

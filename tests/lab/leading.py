@@ -246,7 +246,8 @@ def a_controller_that_has_just_started_does_not_get_to_lead(lab):
     old.stop()
     old.in_log("transferring leadership: this controller stops")
     wait_for(f"{warm.name} leads", warm.leads)
-    leaders = [line["object"] for line in warm.journal() if line["index"] > index and line["event"] == "leader"]
+    leaders = wait_for("the journal names a new leader", lambda: [
+        line["object"] for line in warm.journal() if line["index"] > index and line["event"] == "leader"])
     no_lapse(leaders == [warm.name], f"the leaders were {leaders}")
     cluster.service_is("n1")
     changes, totals = lab.watched()

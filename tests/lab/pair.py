@@ -89,8 +89,8 @@ def survive_the_standby(lab: Any) -> None:
     start_client(lab)
     switch_off(lab, 2)
     served_by_n1(lab, "after the leader has lost power")
-    said = cluster["c1"].ctl("cluster", "status").stdout
-    claim("This controller keeps the addresses" in said, said)
+    wait_for("c1 reports that it keeps the addresses",
+             lambda: "This controller keeps the addresses" in cluster["c1"].ctl("cluster", "status").stdout)
     switch_on(lab, 2)
     await_pair(lab)
     for leader in ("c1", "c2"):

@@ -94,7 +94,7 @@ def a_stopped_controller_or_a_pause_switches_nothing_off(lab: Any) -> None:
         c1.start()
         await_pair(lab)
         c1.ctl("pause")
-        lab.cluster.agree()
+        c2.catch_up()
         switch_off(lab, 1)
         wait_for("c2 says why it waits", lambda: "paused" in pair_problem(c2))
         stays("c2 orders nothing", lambda: "switching n1 off" not in c2.log(), LONGER_THAN_BOTH_TURNS_S)

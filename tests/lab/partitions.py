@@ -97,7 +97,7 @@ def reach_all(lab):
     return status and all(node["reachable"] for node in status["nodes"])
 
 
-def partition(lab, kind):
+def partition(lab, kind, must_move):
     if IS_FAST:
         await_short_lease(lab, 1, 2)
     n = int(wait_for("somebody holds the address", lambda: held_by(lab), 60)[1])
@@ -106,7 +106,7 @@ def partition(lab, kind):
     try:
         time.sleep(random.uniform(0.05, LONGEST_S))
         # A new session may help where they stand still, and without a leader the address may stay.
-        if kind not in (stopped, *WITHOUT_LEADER) and random.random() < 0.6:
+        if kind not in (stopped, *WITHOUT_LEADER) and (must_move or random.random() < 0.6):
             wait_for("another node holds it", lambda: held_by(lab) not in (None, f"n{n}"), 30)
     finally:
         heal()
@@ -118,8 +118,8 @@ def partitions(lab, count):
         watch_addresses(lab, ADDRESSES)
     lab.prioritize_tools()
     kinds = [KINDS[i % len(KINDS)] if count < 2 * len(KINDS) else random.choice(KINDS) for i in range(count)]
-    for kind in kinds:
-        partition(lab, kind)
+    for i, kind in enumerate(kinds):
+        partition(lab, kind, must_move=i == 0)  # By chance, each of a few could be shorter than a lease.
     changes, totals = lab.watched()
     print(f"  {count} partitions: {totals['moves']} moves, longest gap "
           f"{totals['longest_none_ms']:.0f} ms, overlap {totals['both_ms']:.0f} ms, sampled every "

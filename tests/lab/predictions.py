@@ -101,8 +101,7 @@ def a_controller_fails_with_the_node_that_has_its_address(lab: Any) -> None:
         controller.move_to_node(n)
     cluster.form()
     cluster.service_is("n1")
-    index = cluster.leader().log_index()
-    wait_for("c2 has applied that, too", lambda: cluster["c2"].log_index() >= index)
+    cluster["c2"].catch_up()
     for node, is_down in (("n1", True), ("n2", False)):
         said = cluster["c2"].ctl("simulate", "--down", node).stdout
         claim(f"controller c{node[1]}: fails with its node" in said and

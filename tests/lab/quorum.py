@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from lab import Failed, Late, claim, claim_kept, in_time, stays, wait_for
+from lab import Failed, Late, claim, claim_kept, in_time, no_lapse, stays, wait_for
 from scenario import scenario
 
 
@@ -593,6 +593,7 @@ def damage_is_repaired_from_the_others(lab):
     wait_for("all is back", lambda: "repaired_up_to" not in victim.cluster()
              .get("log", {"repaired_up_to": 0}), 20)
     cluster.agree()
+    victim.catch_up()
     claim(operator_reasons(victim)[-1] == operator_reasons(cluster.leader())[-1],
           "its journal ends otherwise")
     cluster.leader().ctl("cluster", "transfer", victim.name, check=False)
@@ -622,7 +623,7 @@ def strangers_are_refused_and_counted(lab):
         refused = leader.cluster().get("refused_links", {})
         return refused.get("garbage", 0) >= 2 and refused.get("bad_certificate", 0) >= 2
     wait_for("they are counted", counts)
-    claim(leader.leads(), "it does not lead any more")
+    no_lapse(leader.leads(), "it does not lead any more")
     try:
         cluster.agree()
     except Late as e:

@@ -1,12 +1,13 @@
 """Recoveries, step by step: what is started once only, nodes that are switched off, resource agents,
 addresses that are spread, services that belong together, hooks, and what is held back."""
 import concurrent.futures
+import contextlib
 import os
 import random
 import subprocess
 import time
 
-from lab import TOP, claim, need, stays, wait_for
+from lab import TOP, claim, need, no_lapse, stays, wait_for
 from scenario import HASTY, scenario
 
 RESTART = 'restart = [ "/run/node/nginx-ctl", "restart" ];'
@@ -18,6 +19,12 @@ def runs(lab, n):
     return f"n{n}: sshd up, nginx up" in lab.lab("status")
 
 
+def await_standbys(lab):
+    """A service is placed without waiting for members of a lower priority, to which it could not move yet."""
+    wait_for("all standbys are fit", lambda: (services := lab.status()["services"]) and all(
+        m["fit"] or m["active"] for s in services for m in s["members"]))
+
+
 def start_once(lab):
     """Nobody but Ephor starts nginx."""
     for n in (1, 2):
@@ -25,6 +32,7 @@ def start_once(lab):
             pass
         lab.lab("stop-service", n)
     lab.start()
+    await_standbys(lab)
     wait_for("web runs on n1", lambda: lab.is_settled("n1") and lab.client() == "n1", 40)
     claim(not runs(lab, 2), "it runs on n2, too")
 
@@ -115,7 +123,7 @@ def who_cannot_be_asked_is_switched_off_first(lab):
         lab.lab("heal", 1)
         lab.lab("power", 1, "on")
         lab.in_journal("fence n1: is back after it was off", 30)
-        stays("the service stays", lambda: lab.is_settled("n2"), 2)
+        stays("the service stays", lambda: lab.is_settled("n2"), 2, no_lapse)
         claim(not runs(lab, 1), "it runs on both")
     finally:
         power.close()
@@ -162,8 +170,7 @@ def a_resource_agent_promotes_it_where_it_is_active(lab):
     def roles():
         found = []
         for n in (1, 2):
-            path = lab.path(f"n{n}", "role")
-            with open(path if os.path.exists(path) else os.devnull, encoding="utf-8") as f:
+            with contextlib.suppress(FileNotFoundError), open(lab.path(f"n{n}", "role"), encoding="utf-8") as f:
                 found.append(f.read().strip())
         return found
 
@@ -338,6 +345,10 @@ def noted(lab):
 
 @scenario(edits=TIED, settle=False, seconds=30)
 def what_belongs_together_moves_in_order(lab):
+    def all_are_steady_on(node):
+        wait_for("no action is in progress", lambda: all(
+            s["phase"] == "steady" and s["active"] == node for s in lab.status()["services"]))
+
     with open(lab.path("noted"), "w", encoding="utf-8"):
         pass
     for n in (1, 2):  # one file for both
@@ -346,8 +357,8 @@ def what_belongs_together_moves_in_order(lab):
     lab.start()
     wait_for("both run", lambda: len(noted(lab)) == 2, 40)
     claim(noted(lab) == ["start db on n1", "start app on n1"], f"{noted(lab)}")
-    wait_for("no action is in progress", lambda: all(s["phase"] == "steady" and s["active"] == "n1"
-                                                 for s in lab.status()["services"]), 20)
+    await_standbys(lab)
+    all_are_steady_on("n1")
     lab.ctl("maintenance", "n1", "--yes", "--reason", "new disk")
     wait_for("both moved", lambda: len(noted(lab)) == 6, 30)
     claim(noted(lab)[2:] == ["stop app on n1", "stop db on n1", "start db on n2", "start app on n2"],
@@ -356,8 +367,8 @@ def what_belongs_together_moves_in_order(lab):
     lab.edit((' requires = [ "db" ];', ""))  # so that app goes on until db has arrived
     lab.reload()
     lab.in_journal("services.app.requires")
-    wait_for("n1 is fit again", lambda: all(m["fit"] or m["active"] for s in lab.status()["services"]
-                                            for m in s["members"]), 20)
+    await_standbys(lab)
+    all_are_steady_on("n2")
     said = lab.ctl("switchover", "app", "--to", "n1", "--yes").stdout
     claim("app is active on n1" in said, said)
 
@@ -394,7 +405,7 @@ def a_hook_may_refuse_a_move_and_another_hears_of_it(lab):
         pass
     wait_for("somebody has it", lambda: lab.is_settled("n1") or lab.is_settled("n2"), 90)
     node = lab.active()
-    wait_for("the other hook ran", lambda: os.path.exists(f"{out}/said"))
+    wait_for("the other hook ran", lambda: os.path.exists(f"{out}/said") and os.path.getsize(f"{out}/said"))
     with open(f"{out}/said", encoding="utf-8") as f:
         *words, epoch = f.read().split()
     claim(words == ["web", node, "place"], "what the hook was told")

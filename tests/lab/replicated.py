@@ -218,11 +218,12 @@ def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
     lab.cluster.service_is("n1", PATIENCE)
     wait_for("the standbys are known", lambda: "n3: it is 0 behind" in why(), PATIENCE)
     leader = lab.cluster.leader()
-    index = leader.log_index()
+    index = leader.catch_up()
     for position in range(101, 121):
         set_positions(lab, f"primary {position}", f"standby {position}", f"standby {position}")
         wait_for_readings(3)
-    claim(leader.log_index() - index < 15, f"20 rounds took {leader.log_index() - index} entries")
+    entries = leader.catch_up() - index
+    claim(entries < 15, f"20 rounds took {entries} entries")
 
     leader.kill()
     set_positions(lab, "", "standby 105", "standby 100")
