@@ -95,6 +95,21 @@ TEST(a_node_that_flaps_is_one_problem_whether_up_or_down)
     assert_one_problem(node, "loses 40 % of its packets");
 }
 
+TEST(a_lossy_parent_explains_the_losses_behind_it, .rows = 2)
+{
+    struct core *core = play.feed.machine.core;
+    core_node(core, 1)->parents[0] = 0;
+    core_node(core, 1)->parents[1] = NONE;
+    report(first_check(SCOPE_NODE), STATE_OK, 30, CAUSE_LOSS);
+    if (_i == 1) { /* The check of the member on n2 becomes one of that node. */
+        core_member(core, 1)->checks = NONE;
+        core_node(core, 1)->checks = 1;
+        core_check(core, 1)->scope = SCOPE_NODE;
+    }
+    report(1, STATE_OK, 20, CAUSE_SILENT);
+    assert_one_problem("n1", "loses 30 % of its packets");
+}
+
 /* Otherwise the delay of its notification would begin again with each return. */
 TEST(a_node_that_flaps_does_not_count_as_repaired)
 {

@@ -13,6 +13,7 @@
  *   a further check that fails with its member                that member or service
  *   a certificate that several checks report alike            the first of them
  *   what fails now and then on a node that loses packets      that node
+ *   the same behind parents that all lose packets             the first parent
  *   members of a service that fail now and then               the first of them
  *   "many at once"                                            the largest group
  *

@@ -64,6 +64,16 @@ static void find_roots(const struct links *l, int32_t *of_node, int32_t *of_serv
     }
 }
 
+/* Returns the finding of the first parent if all parents lose packets, or NONE. */
+static int32_t find_lossy_parent(const struct core *core, int32_t node, const int32_t *of_node)
+{
+    const int32_t *parents = core_node(core, node)->parents;
+    for (int i = 0; i < PARENTS_MAX && parents[i] != NONE; i++)
+        if (of_node[parents[i]] == NONE)
+            return NONE;
+    return parents[0] == NONE ? NONE : of_node[parents[0]];
+}
+
 void links_group_partial(const struct links *l)
 {
     size_t size = ((size_t)l->core->shape.nodes + l->core->shape.services + 1) * sizeof(int32_t);
@@ -79,6 +89,10 @@ void links_group_partial(const struct links *l)
         int32_t node = find_affected_node(l->core, f);
         if (node != NONE)
             links_add(l, i, of_node[node], f->about.service == NONE ? LINK_IMPLIED : LINK_RESULT);
+        if (f->kind == FINDING_NODE && of_node[f->about.node] == i)
+            node = f->about.node;
+        if (node != NONE)
+            links_add(l, i, find_lossy_parent(l->core, node, of_node), LINK_PARENT);
         if (is_of_service(l->core, f))
             links_add(l, i, of_service[f->about.service], LINK_RESULT);
     }
