@@ -20,6 +20,7 @@ void job_more_free(struct job_more *more)
         return;
     free(more->text);
     free(more->items);
+    free(more->timed_out);
     free(more);
 }
 

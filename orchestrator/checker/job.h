@@ -46,7 +46,9 @@ struct job_more { /* what most jobs need only while they run */
     bool is_overtaken;  /* During this run, the cluster has asked for a new result. */
     bool is_superseded; /* During this run, the cluster has agreed that the target works again. */
     struct window window;
-    uint8_t failure_cause; /* of the last failure in the window */
+    int64_t retry_due_ms;          /* while the current or next run is a repetition; otherwise 0 */
+    struct observation *timed_out; /* It is being repeated with a shorter timeout; or NULL. */
+    uint8_t failure_cause;         /* of the last failure in the window */
     char failure[FAILURE_SIZE];
 };
 
@@ -98,9 +100,26 @@ bool job_follow_items(struct jobs *jobs, struct job *job, const struct observati
 bool job_doubts_items(const struct job *job);
 void job_add_items(const struct job *job, Ephor__OpinionChange *change);
 
+/* job_window.c: Returns the timeout of the next run. */
+uint32_t job_timeout_ms(const struct job *job);
+
+/* job_window.c: Returns the result that a run stands for. If a repetition with a shorter timeout
+ * has no success, that is the failure which it has repeated. */
+const struct observation *job_result_of(const struct job *job, const struct observation *o);
+
 /* job_window.c: Counts the result of a run. Returns true if it is a failure that is not to be
- * judged, because the check is repeated first. */
+ * judged. */
 bool job_holds_back(struct jobs *jobs, struct job *job, const struct observation *o);
+
+/* job_window.c: After schedule_finish, moves the next run forward if the window wants that. A NULL
+ * result ends the repetitions. This invalidates the result of job_result_of. */
+void job_follow_up(struct jobs *jobs, struct job *job, const struct observation *o);
+
+/* job_window.c: Measures the share of failures, because a service may move to this target. */
+void job_compare(struct jobs *jobs, struct job *job);
+
+/* job_opinion.c: Do the results of several controllers add up to `fall` and `rise`? */
+bool job_is_shared(const struct job *job);
 
 /* job_window.c: Adds the share of failed results to a report. */
 void job_add_share(const struct job *job, Ephor__OpinionChange *change);

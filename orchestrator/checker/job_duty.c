@@ -39,8 +39,10 @@ bool job_needs_readings(const struct job *job)
 void job_suspend(struct jobs *jobs, struct job *job)
 {
     job_cancel_run(job);
-    if (job->more != NULL)
+    if (job->more != NULL) {
         job->more->window = (struct window){.failing = FAILING_NOT};
+        job_follow_up(jobs, job, NULL);
+    }
     job_tidy(job);
     job->is_known = job->is_presumed_ok = false;
     job->attempt = job->criticals = 0;

@@ -25,6 +25,8 @@ static void apply_verdict(struct jobs *jobs, struct job *job, const Ephor__Verdi
         job_set_duty(jobs, job, (enum duty)(verdict->duty % DUTY_COUNT));
     job->is_presumed_ok = job->duty != DUTY_NONE && !job->is_dormant && !job->is_known &&
                           job->attempt == 0 && job->verdict == STATE_OK;
+    if (verdict->compared && !job->is_dormant)
+        job_compare(jobs, job);
     if (verdict->requested && !job->is_dormant)
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     if (job_agrees(job)) {

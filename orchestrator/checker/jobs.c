@@ -20,8 +20,7 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
 {
     /* A run from before a recovery may time out after it, which is no new failure. */
     bool is_stale = job->more->is_superseded && observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
-    bool is_held = is_stale || job_holds_back(jobs, job, o);
-    if (is_held) {
+    if (is_stale || job_holds_back(jobs, job, o)) {
         job_write_observation(jobs, job, o, job->more->started_wall_ms, 0);
         job_count_duration(jobs, job, o->duration_us);
     } else {
@@ -36,7 +35,8 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
     bool is_repeated = job->more->is_overtaken && job->state == STATE_CRITICAL;
     job->more->is_overtaken = job->more->is_superseded = false;
     job->is_outdated |= is_repeated;
-    if (is_held || is_repeated)
+    job_follow_up(jobs, job, is_stale || is_repeated ? NULL : o);
+    if (is_stale || is_repeated)
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */
     job_tidy(job);
@@ -49,7 +49,7 @@ static void on_observation(void *data, const struct observation *o)
     jobs->running--;
     more->run = NULL;
     if (more->job != NULL)
-        end_run(jobs, more->job, o);
+        end_run(jobs, more->job, job_result_of(more->job, o));
     else
         job_more_free(more);
     if (jobs->on_drained != NULL && jobs->running == 0)
@@ -64,6 +64,7 @@ static bool run_job(struct jobs *jobs, struct job *job)
     if (more == NULL)
         return false;
     check.id = job->id;
+    check.timeout_ms = job_timeout_ms(job);
     check.target = job->target;
     more->started_wall_ms = now_wall_ms();
     more->run = check_start(&jobs->context, &check, on_observation, more);

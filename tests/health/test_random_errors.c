@@ -1,6 +1,7 @@
 /* Services with random errors, through the real window, damping and core, with default settings.
  * Only the schedule and the reports of the checker are modelled. Each service has a core of its
  * own, so that no limit of the cluster can hide an action. */
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/verdicts/opinion.h"
 #include "orchestrator/core/verdicts/window.h"
 #include "tests/harness/harness.h"
@@ -54,6 +55,13 @@ static void open_service(void)
     bench_wait(&w.bench, 700000);
 }
 
+static void compare(void *data, int32_t check)
+{
+    (void)data;
+    for (uint32_t i = 0; i < w.controllers; i++)
+        window_compare(&w.jobs[check][i].window);
+}
+
 static void report(uint32_t check, uint32_t controller, enum state newest)
 {
     const struct checked *job = &w.jobs[check][controller];
@@ -67,6 +75,7 @@ static void report(uint32_t check, uint32_t controller, enum state newest)
                                     .failing_percent = job->window.percent};
     bench_take(b, (struct fact){.kind = FACT_OPINIONS,
                                 .opinions = {controller + 1, b->core->policy_index, &change, 1}});
+    better_member_list_peers(b->core, (int32_t)check, compare, NULL);
     w.facts++;
     w.problems += core_check(b->core, (int32_t)check)->verdict != STATE_OK;
     w.restarts += core_member(b->core, (int32_t)check)->step == STEP_RESTARTING;
@@ -81,33 +90,51 @@ static void report(uint32_t check, uint32_t controller, enum state newest)
 static bool run_check(uint32_t check, uint32_t controller, bool is_extra)
 {
     struct checked *job = &w.jobs[check][controller];
-    uint8_t failing = job->window.failing, percent = job->window.percent;
-    uint32_t attempt = job->damping.attempt;
     struct sample s = {.duration_us = (int64_t)RUN_MS * 1000,
-                       .is_failure = fails_at_random(&w.random, w.per_mille[check]),
                        .is_extra = is_extra,
-                       .is_down = job->damping.state == STATE_CRITICAL,
-                       .may_repeat = true,
-                       .is_cheap = true};
-    while (window_add(&job->window, &s)) {
+                       .repeats = 20,
+                       .may_repeat = true};
+    int64_t spare_us = (int64_t)RETRY_MS * 1000;
+    do {
+        uint8_t failing = job->window.failing, percent = job->window.percent;
+        uint32_t attempt = job->damping.attempt;
+        if (w.controllers > 1)
+            s.weight = s.is_extra ? SAMPLE_DECIDES : SAMPLE_ALERTS;
         s.is_failure = fails_at_random(&w.random, w.per_mille[check]);
-        s.is_extra = true;
-    }
-    enum state state = s.is_failure ? STATE_CRITICAL : STATE_OK;
-    if (opinion_observe(&job->damping, (uint8_t)state, FALL, RISE) ||
-        job->damping.attempt != attempt || job->window.failing != failing ||
-        job->window.percent != percent)
-        report(check, controller, state);
+        s.is_down = job->damping.state == STATE_CRITICAL;
+        enum state state = s.is_failure ? STATE_CRITICAL : STATE_OK;
+        if (!window_add(&job->window, &s) &&
+            (opinion_observe(&job->damping, (uint8_t)state, FALL, RISE) ||
+             (w.controllers > 1 && job->damping.attempt != attempt) ||
+             job->window.failing != failing || job->window.percent != percent))
+            report(check, controller, state);
+        s.is_extra = s.is_early = true;
+        spare_us -= s.duration_us;
+    } while (window_wants_repetition(&job->window, spare_us));
     return job->damping.attempt > 0;
 }
 
 /* While one controller doubts, all look again: the others at once, and then each with its retry. */
-static void run_beat(uint32_t check, uint32_t controller)
+static void run_with_retries(uint32_t check, uint32_t controller, bool is_extra)
 {
-    for (bool doubts = run_check(check, controller, false); doubts; w.bench.at_ms += RETRY_MS) {
+    for (bool doubts = run_check(check, controller, is_extra); doubts; w.bench.at_ms += RETRY_MS) {
         doubts = false;
         for (uint32_t i = 1; i <= w.controllers; i++)
             doubts |= run_check(check, (controller + i) % w.controllers, true);
+    }
+}
+
+static void run_interval(void)
+{
+    bool is_hurried = true;
+    for (int step = 0; step < WINDOW_HASTE && is_hurried; step++) {
+        is_hurried = false;
+        for (uint32_t i = 0; i < 2 * w.controllers; i++) {
+            const struct window *window = &w.jobs[i % 2][i / 2].window;
+            if (step == 0 || window_is_hurried(window))
+                run_with_retries(i % 2, i / 2, step > 0);
+            is_hurried |= window_is_hurried(window);
+        }
     }
 }
 
@@ -120,8 +147,7 @@ static void run(int row, int services, int beats, uint32_t active, uint32_t stan
     for (int service = 0; service < services; service++) {
         open_service();
         for (int beat = 0; beat < beats; beat++, w.bench.at_ms += INTERVAL_MS)
-            for (uint32_t i = 0; i < 2 * w.controllers; i++)
-                run_beat(i % 2, i / 2);
+            run_interval();
         bench_close(&w.bench);
     }
 }
@@ -133,8 +159,9 @@ static void assert_calm(int row, int services, int beats)
     ck_assert_uint_eq(w.restarts, 0);
     ck_assert_uint_eq(w.moves, 0);
     ck_assert_uint_eq(w.problems, 0);
-    ck_assert_uint_lt(w.facts,
-                      UINT64_C(2) * w.controllers * (uint64_t)services * (uint64_t)beats / 10000);
+    uint64_t jobs = UINT64_C(2) * w.controllers * (uint64_t)services;
+    uint64_t first_doubts = w.controllers > 1 ? jobs : 0; /* Each is reported and withdrawn. */
+    ck_assert_uint_lt(w.facts, 2 * first_doubts + jobs * (uint64_t)beats / 10000);
 }
 
 TEST(rare_errors_cause_nothing, .rows = 2)
@@ -162,9 +189,16 @@ TEST(frequent_errors_on_both_members_are_only_a_problem)
     ck_assert_uint_eq(w.moves, 0);
 }
 
+TEST(the_member_whose_errors_are_noticed_last_is_no_better, .rows = 2)
+{
+    run(_i, 300, 60, 200, 200);
+    ck_assert_uint_eq(w.restarts, 0);
+    ck_assert_uint_eq(w.moves, 0);
+}
+
 TEST(errors_on_the_active_member_move_the_service, .rows = 2)
 {
-    run(_i, 10, 100, 250, 0);
+    run(_i, 10, 30, 250, 0);
     ck_assert_uint_eq(w.moves, 10);
 }
 

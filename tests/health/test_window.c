@@ -6,7 +6,11 @@
 
 #include <string.h>
 
-static const struct sample http = {.duration_us = 2000, .may_repeat = true, .is_cheap = true};
+static const struct sample http = {.duration_us = 2000,
+                                   .weight = SAMPLE_DECIDES,
+                                   .repeats = 20,
+                                   .may_repeat = true,
+                                   .may_shorten = true};
 
 /* A beat succeeds (.), fails (X), or fails while the target is down (D). A retry succeeds (,),
  * fails (x), or succeeds while the target is down (r). A ping loses one of three packets (L). */
@@ -53,37 +57,68 @@ TEST(the_share_is_that_of_the_requests, .rows = COUNT_OF(shares))
     ck_assert_double_eq_tol(w.percent, shares[_i].percent, 2.5);
 }
 
+enum { TIMEOUT_US = 5000000 };
+
 static const struct {
-    const char *before;
-    int64_t before_us, duration_us;
-    int repeats;
-    bool is_plugin, is_of_node;
+    int64_t error_us, failure_us; /* the durations of an earlier random error, and of the failure */
+    enum sample_weight weight;
+    int held, repeats;
+    bool is_believed, is_of_node;
 } failures[] = {
-    {"", 0, 2000, .repeats = 5},
-    {"", 0, 50000, .repeats = 1},
-    {"", 0, 50001, .repeats = 0},
-    {"", 0, 2000, 0, .is_plugin = true},
-    {"X,", 2000, 2000, 12, .is_plugin = true},
-    {"X,", 2000, 50000, .repeats = 2},
-    {"X,X,", 2000, 5000000, .repeats = 0},
-    {"X,", 5000000, 5000000, .repeats = 0},
-    {"X,X,", 5000000, 5000000, .repeats = 2},
-    {"X,X,", 5000000, 5000000, 0, .is_of_node = true},
-    {"XxxDrr.XxxDrr.", 5000000, 5000000, .repeats = 0},
+    {0, 2000, SAMPLE_ALONE, .repeats = 20},
+    {0, 2000, SAMPLE_ALERTS, .repeats = 20},
+    {0, 2000, SAMPLE_DECIDES, 5, .repeats = 20},
+    {0, 2000, SAMPLE_DECIDES, .is_believed = true},
+    {0, 50000, SAMPLE_DECIDES, 1, .repeats = 20},
+    {0, 50001, SAMPLE_DECIDES, 0, .repeats = 20},
+    {0, 250001, SAMPLE_ALONE, .repeats = 0},
+    {2000, 2000, SAMPLE_ALONE, .repeats = 20},
+    {2000, 2000, SAMPLE_ALERTS, 8, 20, .is_believed = true},
+    {2000, 50000, SAMPLE_DECIDES, 5, .repeats = 20},
+    {2000, TIMEOUT_US, SAMPLE_DECIDES, .repeats = 0},
+    {TIMEOUT_US, TIMEOUT_US, SAMPLE_DECIDES, 4, .repeats = 20},
+    {TIMEOUT_US, TIMEOUT_US, SAMPLE_ALONE, .repeats = 20},
+    {TIMEOUT_US, TIMEOUT_US, SAMPLE_DECIDES, .is_of_node = true},
 };
 
 TEST(a_real_failure_is_hardly_delayed, .rows = COUNT_OF(failures))
 {
     struct window w = {.length = 0};
-    struct sample s = {.duration_us = failures[_i].before_us,
-                       .may_repeat = true,
-                       .is_cheap = !failures[_i].is_plugin,
-                       .is_of_node = failures[_i].is_of_node};
-    play(&w, s, failures[_i].before, 1);
-    s.duration_us = failures[_i].duration_us;
+    struct sample s = http;
+    s.duration_us = failures[_i].error_us;
+    play(&w, s, "X", s.duration_us > 0);
+    play(&w, http, ",", 1);
+    s.duration_us = failures[_i].failure_us;
+    s.weight = failures[_i].weight;
+    s.is_believed = failures[_i].is_believed;
+    s.is_of_node = failures[_i].is_of_node;
     s.is_failure = true;
-    for (int i = 0; i < 300; i++)
-        ck_assert_int_eq(window_add(&w, &s), i < failures[_i].repeats);
+    for (int i = 0; i < 300; i++) {
+        ck_assert_int_eq(window_add(&w, &s), i < failures[_i].held);
+        ck_assert_int_eq(window_wants_repetition(&w, 500000), i < failures[_i].repeats);
+        ck_assert(i >= failures[_i].repeats || w.run.repeat_us <= 54000);
+    }
+}
+
+TEST(a_share_is_clear_only_while_peers_could_have_shown_theirs)
+{
+    struct window w = {.length = 0};
+    play(&w, http, "X,", 6 + 47);
+    ck_assert_int_eq(w.failing, FAILING_PARTLY);
+    play(&w, http, "X,", 1);
+    ck_assert_int_eq(w.failing, FAILING_CLEARLY);
+    ck_assert(!window_is_hurried(&w));
+    play(&w, http, "X,", 20);
+    play(&w, http, ".", 22);
+    ck_assert_int_eq(w.failing, FAILING_PARTLY);
+}
+
+TEST(each_packet_counts_after_a_loss)
+{
+    struct window w = {.length = 0};
+    play(&w, (struct sample){.packets = 3, .is_of_node = true}, "L", 7);
+    ck_assert_int_eq(w.failing, FAILING_PARTLY);
+    ck_assert_double_eq_tol(w.percent, 33, 6);
 }
 
 TEST(the_share_ends_after_a_repair_or_a_long_outage)
@@ -94,6 +129,10 @@ TEST(the_share_ends_after_a_repair_or_a_long_outage)
     play(&w, http, ".", 25);
     ck_assert_int_eq(w.failing, FAILING_CLEARLY);
     play(&w, http, ".", 7);
+    ck_assert_int_eq(w.percent, 0);
+    play(&w, http, ".", 90);
+    ck_assert_int_eq(w.failing, FAILING_SUSPECT);
+    play(&w, http, ".", 6);
     ck_assert_int_eq(w.failing, FAILING_NOT);
     play(&w, http, ".", 2048);
     ck_assert(window_is_empty(&w));
@@ -123,6 +162,36 @@ TEST(a_quarter_of_errors_is_noticed_within_40_results)
         in_time += results <= 40;
     }
     ck_assert_int_ge(in_time, 1850);
+}
+
+/* Returns the number of runs. */
+static int add_interval(struct window *w, uint64_t *random, uint32_t per_mille)
+{
+    int runs = 0;
+    for (int i = 0; i == 0 || (i < WINDOW_HASTE && window_is_hurried(w)); i++) {
+        do {
+            add_random(w, random, per_mille);
+            runs++;
+        } while (w->run.results > 0);
+    }
+    return runs;
+}
+
+TEST(a_quarter_of_errors_is_noticed_within_40_intervals_after_rare_errors)
+{
+    uint64_t random = 1;
+    struct window calm = {.length = 0};
+    int runs = 0;
+    for (int i = 0; i < 2000; i++) {
+        for (int beat = 0; beat < 50; beat++)
+            runs += add_interval(&calm, &random, 5);
+        struct window w = calm;
+        for (int beat = 0; w.failing < FAILING_PARTLY; beat++) {
+            ck_assert_int_lt(beat, 40);
+            add_interval(&w, &random, 250);
+        }
+    }
+    ck_assert_int_lt(runs, 115000);
 }
 
 TEST(a_steady_share_makes_no_facts, .rows = 3, .first = 1)

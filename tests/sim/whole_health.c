@@ -77,22 +77,6 @@ uint32_t whole_health_error_percent(const struct whole_node *node, int32_t servi
                : application_error_percent(node, service, true);
 }
 
-/* Independent errors can imitate an outage or a sound member for any length of time, and then no
- * rule is right. So where clients judge, their number stays within two of the expected one. */
-static bool draw_error(const struct whole_controller *controller, const struct whole_node *node,
-                       uint32_t percent)
-{
-    struct whole *whole = node->whole;
-    int32_t *owed = &whole->health->owed_percent[controller->id][node->index];
-    bool fails = sim_percent(&whole->world->random, percent);
-    if (whole->profile.scenario != WHOLE_HEALTH || percent == 0 || percent >= 100)
-        return fails;
-    *owed += (int32_t)percent;
-    fails = *owed > 150 || (fails && *owed > -50);
-    *owed -= fails ? 100 : 0;
-    return fails;
-}
-
 static void set_result(struct observation *o, Ephor__State state, const char *reason)
 {
     o->state = state;
@@ -112,7 +96,7 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     } else if (check->scope == EPHOR__SCOPE__VIP && a->drops_large[node->index]) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "hung");
         o->duration_us = 1000 * (int64_t)check->timeout_ms;
-    } else if (draw_error(controller, node, percent)) {
+    } else if (sim_percent(&whole->world->random, percent)) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "status");
     } else if (a->certificate_expires) {
         set_result(o, EPHOR__STATE__STATE_CRITICAL, "certificate");

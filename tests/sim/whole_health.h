@@ -38,7 +38,6 @@ struct whole_clients {     /* They use the last service. */
 
 struct whole_health {
     struct whole_ailments ailments[WHOLE_SERVICES];
-    int32_t owed_percent[WHOLE_CONTROLLERS + 1][WHOLE_NODES]; /* of an error */
     bool has_pings;       /* The checks of nodes have failover = false. */
     bool has_typo;        /* Nothing listens on the port that POLICY_WITH_TYPO checks. */
     uint32_t interval_ms; /* of all checks; 0: as in the other scenarios */

@@ -14,7 +14,7 @@ from situations.world import ADDRESSES, APPLICATION, NODES, VIP, Contender
 POLICY = """
 nodes : {{ {nodes} }};
 checks : {{
-    http : {{ type = "http"; url = "http://$ADDRESS${port}/"; interval = "1s"; timeout = "2s"; }};
+    http : {{ type = "http"; url = "http://$ADDRESS${port}/"; interval = "1s"; timeout = "2s"; slow = "1s"; }};
     ping : {{ type = "icmp"; scope = "node"; apply = [ "*" ]; failover = false; interval = "5s"; }};
 }};
 vips : {{ web : {{ address = "{vip}"; interface = "eth0"; }}; }};

@@ -40,6 +40,7 @@ static struct {
     int states;          /* of itself, that the checker told */
     uint32_t watchers;   /* how many controllers look; 0: it is not told */
     uint32_t retry_ms;   /* of every check; 0: 50 */
+    uint32_t timeout_ms; /* likewise; 0: longer than any test waits */
     Ephor__Hours *hours; /* likewise; NULL: always */
     uint32_t fresh_ms;   /* likewise, and all are passive; 0: they are plugins */
     int largest;
@@ -264,7 +265,7 @@ static void fill_check(Ephor__Check *check, char **argv, const struct made *made
     check->name = check->id;
     check->interval_ms = made->interval_ms;
     check->observers = made->interval_ms / 10000; /* which asks nothing else */
-    check->timeout_ms = 2 * HANG_MS;
+    check->timeout_ms = t.timeout_ms == 0 ? 2 * HANG_MS : t.timeout_ms;
     check->failover = t.may_fail_over;
     check->retry_ms = t.retry_ms == 0 ? 50 : t.retry_ms;
     check->confirm = true;

@@ -627,17 +627,55 @@ static void begin_a_doubt(void)
     ck_assert(wait_until(t.loop, is_doubted, &t.seen[0], 5000));
 }
 
-TEST(errors_now_and_then_are_reported_as_a_share)
+/* The plugin runs these commands, with the number of its earlier runs in $n. */
+static void adopt_script(uint32_t interval_ms, const char *commands)
 {
     char path[128];
-    snprintf(path, sizeof(path), "%s/third", dir);
+    snprintf(path, sizeof(path), "%s/script", dir);
     int fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0700);
-    dprintf(fd, "#!/bin/sh\nread n <$0-runs; echo $((n + 1)) >$0-runs; echo run $n\n"
-                "exit $((n %% 3 == 2 ? 2 : 0))\n");
+    dprintf(fd, "#!/bin/sh\nread n <$0-runs; echo $((n + 1)) >$0-runs\n%s\n", commands);
     close(fd);
-    touch("third-runs");
+    touch("script-runs");
+    adopt(POLICY_A, &(struct made){"a", interval_ms, path}, 1);
+}
+
+TEST(the_first_errors_of_a_plugin_are_repeated)
+{
+    t.may_fail_over = true;
+    t.retry_ms = 500;
+    adopt_script(1000, "exit $((n > 6 ? 1 : n > 0 && n < 6 ? 2 : 0))");
+    WAIT_OPINION(0, WARNING);
+    ck_assert_int_eq(t.seen[0].count, 2);
+}
+
+TEST(repetitions_do_not_move_the_retries)
+{
+    t.may_fail_over = true;
+    t.retry_ms = 100;
+    adopt_script(400, "exit $((n > 0 ? 2 : 0))");
+    ASSERT_EVENTUALLY(t.loop, t.seen[0].count == 1);
+    int64_t began_ms = now_mono_ms();
+    ASSERT_EVENTUALLY(t.loop, t.seen[0].state == EPHOR__STATE__STATE_CRITICAL);
+    ck_assert_double_eq_tol((double)(now_mono_ms() - began_ms), 400 + 2 * 100, 5);
+}
+
+TEST(a_hang_after_random_timeouts_is_repeated_only_briefly)
+{
     t.watchers = 3;
-    adopt(POLICY_A, &(struct made){"a", 200, path}, 1);
+    t.timeout_ms = 500;
+    adopt_script(100, "case ${n:-0} in 0 | 2 | 4) echo well ;; *) exec sleep 1000; esac");
+    ASSERT_EVENTUALLY(t.loop, t.seen[0].doubts == 1);
+    struct seen first = t.seen[0];
+    int64_t began_ms = now_mono_ms();
+    ASSERT_EVENTUALLY(t.loop, t.seen[0].doubts == 2);
+    ck_assert_int_eq((now_mono_ms() - began_ms) / t.timeout_ms, 2); /* those of runs 3 and 5 */
+    ck_assert_str_eq(t.seen[0].text, first.text);
+}
+
+TEST(errors_now_and_then_are_reported_as_a_share)
+{
+    t.watchers = 3;
+    adopt_script(200, "exit $((n % 3 == 2 ? 2 : 0))");
     ASSERT_EVENTUALLY(t.loop, t.seen[0].failing_percent > 0);
     ck_assert_double_eq_tol(t.seen[0].failing_percent, 33, 5);
     ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_OK);

@@ -8,7 +8,7 @@
 
 enum {
     LEAVE_PERCENT = 10,   /* Less is not worth the interruption of a move. */
-    SUSPECT_PERCENT = 15, /* This is assumed while there are too few failures for a figure. */
+    SUSPECT_PERCENT = 15, /* A lower figure of a standby, or a mere suspicion, may be luck. */
     BETTER_FACTOR = 3,
 };
 
@@ -22,13 +22,15 @@ static void add_checks(const struct core *core, int32_t first, struct share *sha
 {
     for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
         const struct check_more *more = core_check_more(core, core_check(core, i));
-        uint32_t percent =
-            more->partial.failing == FAILING_SUSPECT ? SUSPECT_PERCENT : more->failing_percent;
+        uint32_t percent = more->failing_percent;
+        uint32_t possible = more->partial.failing != FAILING_NOT && percent < SUSPECT_PERCENT
+                                ? SUSPECT_PERCENT
+                                : percent;
         if (!check_has_power(core_check(core, i)))
             continue;
         share->has_figure |= more->failing_percent > 0;
-        if (percent > share->possible)
-            share->possible = percent;
+        if (possible > share->possible)
+            share->possible = possible;
         if (more->partial.failing == FAILING_CLEARLY && percent > share->proven) {
             share->proven = percent;
             share->check = i;
@@ -125,6 +127,34 @@ uint32_t better_member_penalty(const struct core *core, int32_t member)
     if (share.proven >= LEAVE_PERCENT && find_best(core, member, share.proven, NULL) != NONE)
         return 3;
     return share.has_figure ? 2 : was_left(core, member);
+}
+
+static void list_peers_of(const struct core *core, int32_t member, enum scope scope,
+                          void (*visit)(void *data, int32_t check), void *data)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (s->active != member && !s->is_spread)
+        return;
+    for (int32_t peer = s->member_first; peer < s->member_first + s->member_count; peer++) {
+        int32_t i = scope == SCOPE_NODE ? core_node_of(core, peer)->checks
+                                        : core_member(core, peer)->checks;
+        for (; i != NONE && peer != member; i = core_check(core, i)->next)
+            if (check_has_power(core_check(core, i)))
+                visit(data, i);
+    }
+}
+
+void better_member_list_peers(const struct core *core, int32_t check,
+                              void (*visit)(void *data, int32_t check), void *data)
+{
+    const struct check *c = core_check(core, check);
+    if (!partial_has_begun(core, c) || !check_has_power(c))
+        return;
+    if (c->scope == SCOPE_MEMBER)
+        list_peers_of(core, c->target, SCOPE_MEMBER, visit, data);
+    int32_t i = c->scope == SCOPE_NODE ? core_node(core, c->target)->members : NONE;
+    for (; i != NONE; i = core_member(core, i)->next_on_node)
+        list_peers_of(core, i, SCOPE_NODE, visit, data);
 }
 
 void better_member_note_left(struct core *core, int32_t member)

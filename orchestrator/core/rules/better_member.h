@@ -15,6 +15,11 @@ int32_t better_member_find(const struct core *core, int32_t member, struct rule_
 /* Returns 0 for a sound member, and more the less it is to be chosen. */
 uint32_t better_member_penalty(const struct core *core, int32_t member);
 
+/* If the last fact has given this check a share, visits the checks with which it will be compared.
+ */
+void better_member_list_peers(const struct core *core, int32_t check,
+                              void (*visit)(void *data, int32_t check), void *data);
+
 /* Records that the service or one of its addresses leaves this member for a better one. */
 void better_member_note_left(struct core *core, int32_t member);
 

@@ -21,6 +21,12 @@ void partial_take_opinion(struct core *core, struct check *check, struct opinion
     text_copy(partial->failure, FAILURE_SIZE, change->failure == NULL ? "" : change->failure);
 }
 
+bool partial_has_begun(const struct core *core, const struct check *check)
+{
+    const struct check_more *more = core_check_more(core, check);
+    return more->failing_percent > 0 && more->partial.since_ms == core->at_ms;
+}
+
 enum state partial_plain_vote(const struct core *core, const struct check *check)
 {
     return core_check_more(core, check)->partial.is_raised ? STATE_OK : check_vote(check);

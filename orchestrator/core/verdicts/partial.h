@@ -19,6 +19,9 @@ bool partial_lower(struct core *core, struct check *check);
 /* Finds the share that `needed` vantage points reach, and raises the verdict accordingly. */
 void partial_raise(struct core *core, int32_t check, uint32_t needed);
 
+/* Has the last fact given this check a share? */
+bool partial_has_begun(const struct core *core, const struct check *check);
+
 /* Returns check_vote as it would be without a share. Checkers compare their results with it. */
 enum state partial_plain_vote(const struct core *core, const struct check *check);
 

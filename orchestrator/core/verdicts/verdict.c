@@ -254,6 +254,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     if (has_share) {
         struct count count = count_opinions(core, i, false, false);
         partial_raise(core, i, needed_for_critical(check, &count));
+        if (partial_has_begun(core, check)) /* Its peers are to be measured. */
+            verdict_touch(effects, (uint32_t)i);
     }
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);

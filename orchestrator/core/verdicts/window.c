@@ -13,8 +13,17 @@ enum {
     EPISODES_MIN = 4,    /* Failures in a row are one episode. */
 };
 
-enum { CALM_GAPS = 10, CALM_MIN = 32, PERCENT_STEP = 20 };
-enum { QUICK_US = 50000, FIRST_REPEATS_US = 10000, REPEATS_US = 100000 };
+enum { CALM_GAPS = 10, CALM_MIN = 32, FADING_PERCENT = 45, PERCENT_STEP = 20 };
+
+enum {
+    AFTER_ERROR = 24,  /* So many results are wanted after a single error, */
+    BEFORE_MOVE = 96,  /* and so many for a clear share. The peers are measured meanwhile. */
+    PACKETS_MAX = 3,   /* One ping counts as at most so many results, */
+    RUN_COUNT_MAX = 4, /* and one failure with its repetitions as so many. */
+};
+
+enum { HELD_REPEATS = 8, FREQUENT_REPEATS = 20 };
+enum { QUICK_US = 50000, SLOW_US = 1000000, FIRST_HOLD_US = 10000, HOLD_US = 250000 };
 
 static uint32_t clamp(int64_t number, uint32_t min, uint32_t max)
 {
@@ -27,6 +36,12 @@ static void count_up(uint8_t *count)
 {
     if (*count < UINT8_MAX)
         (*count)++;
+}
+
+static void count_down(uint8_t *count)
+{
+    if (*count > 0)
+        (*count)--;
 }
 
 /* ---------------------------------------------------------------- the share */
@@ -58,10 +73,11 @@ static void push(struct window *w, bool is_failure)
     w->failures[0] = w->failures[0] << 1 | is_failure;
     if (w->length > 0 && w->length < LONG)
         w->length++;
-    if (w->outage_memory > 0)
-        w->outage_memory--;
-    if (w->slow_memory > 0 && --w->slow_memory == 0)
-        w->slow_errors = 0;
+    count_down(&w->outage_memory);
+    count_down(&w->share_memory);
+    count_down(&w->wanted);
+    if (w->slow_memory > 0)
+        w->slow_memory--;
     if (is_failure) {
         w->error_memory = MEMORY;
         count_up(&w->errors);
@@ -74,7 +90,7 @@ static void forget_share(struct window *w)
 {
     w->failures[0] = w->failures[1] = 0;
     w->failing = FAILING_NOT;
-    w->length = w->percent = 0;
+    w->length = w->percent = w->wanted = 0;
 }
 
 /* Until the window is full it begins with a failure, which would exaggerate the share. */
@@ -94,91 +110,140 @@ static void look_for_beginning(struct window *w)
     }
     if (f.count >= needed && f.episodes >= EPISODES_MIN) {
         w->failing = FAILING_PARTLY;
+        w->wanted = BEFORE_MOVE;
         w->length = (uint8_t)(f.oldest + 1);
         w->percent = percent_of(w, f);
         return;
     }
     f = count_failures(w, MEDIUM);
-    if (f.count >= SUSPECT_FAILURES && f.episodes >= EPISODES_MIN - 1)
+    bool is_news = w->failing == FAILING_NOT || w->share_memory > 0;
+    if (is_news && f.count >= SUSPECT_FAILURES && f.episodes >= EPISODES_MIN - 1) {
         w->failing = FAILING_SUSPECT;
+        w->share_memory = 0;
+        w->wanted = LONG;
+    }
+}
+
+static bool is_calm(const struct window *w, struct failures f)
+{
+    return f.newest * w->percent >= CALM_GAPS * 100;
 }
 
 /* The fault is over after a calm that would be very unlikely if it went on. The share
  * predicts the gaps between random errors; outages come in longer episodes. */
 static bool is_over(const struct window *w, struct failures f)
 {
-    return f.count == 0 || (f.episodes >= EPISODES_MIN && f.newest >= CALM_MIN &&
-                            f.newest * w->percent >= CALM_GAPS * 100 &&
+    return f.count == 0 || (f.episodes >= EPISODES_MIN && f.newest >= CALM_MIN && is_calm(w, f) &&
                             f.newest * (f.episodes - 1) >= CALM_GAPS * (f.oldest - f.newest));
 }
 
-/* Each new figure is a fact, so it is revised only with more evidence, or after a large change. */
+/* Each new figure is a fact, so it is revised only with more evidence, or after a large change.
+ * When a shared fault ends, one member is the first to recover, and must not attract the service.
+ * So it stays suspect for a while, and a high share of the others ceases to be clear before it
+ * ends. */
 static void follow_share(struct window *w, bool has_failed, bool has_filled)
 {
     struct failures f = count_failures(w, w->length);
     if (is_over(w, f)) {
         forget_share(w);
+        w->failing = FAILING_SUSPECT;
+        w->share_memory = LONG - CALM_MIN;
         return;
     }
     uint8_t percent = percent_of(w, f);
     bool is_far = percent >= w->percent + PERCENT_STEP || percent + PERCENT_STEP <= w->percent;
-    bool gets_clear = w->failing == FAILING_PARTLY && f.count >= CLEAR_FAILURES;
-    if (gets_clear)
-        w->failing = FAILING_CLEARLY;
+    bool is_fading = f.newest >= CALM_MIN / 2 && is_calm(w, f) && w->percent >= FADING_PERCENT;
+    bool gets_clear =
+        w->failing == FAILING_PARTLY && w->wanted == 0 && f.count >= CLEAR_FAILURES && !is_fading;
+    if (gets_clear || is_fading)
+        w->failing = is_fading ? FAILING_PARTLY : FAILING_CLEARLY;
     if (gets_clear || has_filled || (has_failed && is_far))
         w->percent = percent;
 }
 
 /* ---------------------------------------------------------------- runs of failures */
 
-/* To repeat a timeout delays the verdict about a real failure, so that needs more than one earlier
- * case. Rule 31 relies on the time in which the checks of a node time out. */
-static uint32_t count_repeats(const struct window *w, const struct sample *s)
+/* A repetition of a timeout waits only as long as a success should take. Rule 31 relies on the time
+ * in which the checks of a node time out. */
+static void plan_repetition(struct window *w, const struct sample *s)
 {
-    int64_t duration_us = s->duration_us > 0 ? s->duration_us : 1;
-    uint32_t least = w->failing == FAILING_NOT ? 2 : 5;
-    if (!s->may_repeat)
-        return 0;
-    if (duration_us > QUICK_US)
-        return w->slow_errors >= 2 && !s->is_of_node ? least : 0;
-    if (w->errors > 0)
-        return clamp(REPEATS_US / duration_us, least, 12);
-    return s->is_cheap ? clamp(FIRST_REPEATS_US / duration_us, 1, 5) : 0;
+    struct failure_run *run = &w->run;
+    uint32_t limit_us = 2 * w->usual_us + QUICK_US;
+    uint32_t repeats = w->failing == FAILING_NOT ? s->repeats : FREQUENT_REPEATS;
+    run->is_shortened = s->may_shorten && w->slow_memory > 0 && s->duration_us > limit_us;
+    run->repeat_us = run->is_shortened ? limit_us : clamp(s->duration_us, 1, UINT32_MAX);
+    if (!s->may_repeat || s->is_down || run->results > repeats || run->repeat_us > SLOW_US ||
+        (s->is_believed && w->errors == 0) || (s->is_of_node && run->is_slow))
+        run->repeat_us = 0;
 }
 
-static bool add_failure(struct window *w, const struct sample *s)
+/* To hold a failure back delays the verdict about a real one. Only a target that has failed at
+ * random is worth a noticeable delay, which also keeps its errors out of the log. */
+static bool holds_back(const struct window *w, const struct sample *s)
+{
+    const struct failure_run *run = &w->run;
+    if (run->repeat_us == 0 || s->weight == SAMPLE_ALONE || (run->is_slow && w->slow_memory == 0) ||
+        (w->errors == 0 && s->weight == SAMPLE_ALERTS) ||
+        (w->failing == FAILING_NOT && run->results > HELD_REPEATS))
+        return false;
+    return run->results == 1 ||
+           run->held_us + run->repeat_us <= (w->errors > 0 ? HOLD_US : FIRST_HOLD_US);
+}
+
+static bool add_failure(struct window *w, const struct sample *s, bool is_beat)
 {
     struct failure_run *run = &w->run;
     count_up(&run->results);
-    if (!s->is_extra)
+    if (is_beat)
         count_up(&run->beats);
     run->is_outage |= s->is_down;
     run->is_slow |= s->duration_us > QUICK_US;
-    run->is_passed_on |= s->is_down || run->results > count_repeats(w, s);
     if (run->beats >= MEDIUM) { /* What was before a long outage says nothing any more. */
         forget_share(w);
         w->outage_memory = 0;
     }
+    plan_repetition(w, s);
+    if (run->is_passed_on)
+        return s->is_early && !s->is_down;
+    run->is_passed_on = !holds_back(w, s);
+    run->held_us += run->repeat_us;
     return !run->is_passed_on;
+}
+
+bool window_wants_repetition(const struct window *w, int64_t spare_us)
+{
+    return w->run.repeat_us > 0 &&
+           (!w->run.is_passed_on || 2 * (int64_t)w->run.repeat_us <= spare_us);
+}
+
+/* A few packets say little, so each one counts while the loss is being measured. */
+static uint32_t count_results(const struct window *w, const struct sample *s)
+{
+    return w->wanted > 0 && w->outage_memory == 0 ? clamp(s->packets, 1, PACKETS_MAX) : 1;
+}
+
+static void follow_up(struct window *w)
+{
+    if (w->failing == FAILING_NOT && w->wanted < AFTER_ERROR)
+        w->wanted = AFTER_ERROR;
 }
 
 /* Returns how many failures count. If a repetition has succeeded, the errors hit single requests,
  * and each result is as good a sample as any other. */
-static uint32_t end_run(struct window *w, const struct sample *s)
+static uint32_t end_run(struct window *w, const struct sample *s, bool is_repetition)
 {
     struct failure_run run = w->run;
     bool is_outage = run.is_outage || s->is_down;
-    uint32_t count = run.is_passed_on ? run.beats : run.results;
+    uint32_t count =
+        is_repetition ? clamp(run.results, 1, RUN_COUNT_MAX) : run.beats * count_results(w, s);
     if (is_outage) /* It may have fallen between two beats, but is no single error. */
         count = w->outage_memory == 0 ? 0 : clamp(count, 2, MEDIUM);
     for (uint32_t i = 0; i < count; i++)
         push(w, true);
     if (is_outage && s->is_of_node)
         w->outage_memory = LONG;
-    if (!is_outage && run.is_slow && count > 0) {
+    if (!is_outage && run.is_slow && count > 0)
         w->slow_memory = MEMORY;
-        count_up(&w->slow_errors);
-    }
     w->run = (struct failure_run){.results = 0};
     return count;
 }
@@ -193,15 +258,27 @@ static bool add_loss(struct window *w, uint8_t percent)
     return sum >= 100;
 }
 
+/* A single late answer raises the usual duration only a little. */
+static void note_duration(struct window *w, const struct sample *s)
+{
+    uint32_t max_us = w->usual_us == 0 ? SLOW_US : clamp(2 * (int64_t)w->usual_us, 1, SLOW_US);
+    w->usual_us = clamp(s->duration_us, 1, max_us);
+}
+
 bool window_add(struct window *w, const struct sample *s)
 {
+    bool is_beat = !s->is_extra || (window_is_hurried(w) && !s->is_down);
     if (s->is_failure)
-        return add_failure(w, s);
+        return add_failure(w, s, is_beat);
     bool was_full = w->length == LONG;
-    bool is_repetition = w->run.results > 0 && !w->run.is_passed_on;
-    bool has_failed = w->run.results > 0 && end_run(w, s) > 0;
+    bool is_repetition = w->run.results > 0 && (!w->run.is_passed_on || s->is_early);
+    bool has_failed = w->run.results > 0 && end_run(w, s, is_repetition) > 0;
     bool ends_outage = has_failed && s->is_down; /* It must not merge with the next one. */
-    if (!s->is_extra || is_repetition || ends_outage) {
+    note_duration(w, s);
+    if (has_failed || s->lost_percent > 0)
+        follow_up(w);
+    for (uint32_t i = is_beat || is_repetition || ends_outage ? count_results(w, s) : 0; i > 0;
+         i--) {
         bool is_lost = add_loss(w, s->lost_percent);
         push(w, is_lost);
         has_failed |= is_lost;
@@ -210,7 +287,14 @@ bool window_add(struct window *w, const struct sample *s)
         look_for_beginning(w);
     if (w->failing >= FAILING_PARTLY)
         follow_share(w, has_failed, !was_full && w->length == LONG);
-    else if (w->failing == FAILING_SUSPECT && count_failures(w, LONG).count <= 1)
+    else if (w->failing == FAILING_SUSPECT && w->share_memory == 0 &&
+             count_failures(w, LONG).count <= 1)
         w->failing = FAILING_NOT;
     return false;
+}
+
+void window_compare(struct window *w)
+{
+    if (w->failing < FAILING_PARTLY)
+        w->wanted = LONG;
 }

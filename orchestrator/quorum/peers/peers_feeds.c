@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -272,6 +273,13 @@ static void add_recheck(void *data, int32_t check)
     add_verdict(data, check, true);
 }
 
+static void add_compared(void *data, int32_t check)
+{
+    struct verdict_batch *batch = data;
+    add_verdict(batch, check, false);
+    batch->list[batch->message.n_verdicts - 1].compared = true;
+}
+
 static void add_requested(struct verdict_batch *batch, const struct recheck *recheck)
 {
     const struct core *core = batch->quorum->machine.core;
@@ -301,6 +309,12 @@ void peers_send_verdicts(struct quorum *q)
         int32_t check = (int32_t)q->effects->touched[i];
         if (q->effects->touched[i] < core->shape.checks)
             add_verdict(&batch, check, verdict_is_outdated(core, check));
+    }
+    uint32_t count = q->effects->touched_all ? core->shape.checks : q->effects->touched_count;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t check = q->effects->touched_all ? i : q->effects->touched[i];
+        if (check < core->shape.checks)
+            better_member_list_peers(core, (int32_t)check, add_compared, &batch);
     }
     if (q->effects->has_rechecks)
         outage_list_rechecks(core, add_recheck, &batch);
