@@ -13,14 +13,27 @@ static const char *text_of(const struct job *job)
     return job->more == NULL || job->more->text == NULL ? "" : job->more->text;
 }
 
+static uint8_t match_name(const char *text, const char *name, size_t size_max)
+{
+    size_t size = strnlen(name, size_max);
+    return strncmp(text, name, size) == 0 && text[size] == ' ' ? (uint8_t)size : 0;
+}
+
 /* Returns the size of the worst item's name if the text begins with it. A recalled result has no
- * items, but mostly begins with the same one as the text before it. */
+ * items, but mostly begins with the same one as the text before it. A forecast begins with one of
+ * the paths that the check measures. */
 static uint8_t find_offender(const struct job *job, const struct observation *o, const char *text)
 {
-    const char *name = o->item_count > 0 ? o->items[0].name : text_of(job);
-    size_t size =
-        strnlen(name, o->item_count > 0 ? OBSERVATION_ITEM_SIZE : job->more->offender_size);
-    return strncmp(text, name, size) == 0 && text[size] == ' ' ? (uint8_t)size : 0;
+    const Ephor__Check *check = job->check;
+    uint8_t size = o->item_count > 0 ? match_name(text, o->items[0].name, OBSERVATION_ITEM_SIZE)
+                                     : match_name(text, text_of(job), job->more->offender_size);
+    bool may_forecast = check->kind == EPHOR__CHECK_KIND__NODE_FIGURE && check->trend_s > 0 &&
+                        o->state == EPHOR__STATE__STATE_WARNING;
+    for (size_t i = 1; may_forecast && i < check->n_argv; i++) {
+        uint8_t path_size = match_name(text, check->argv[i], OBSERVATION_ITEM_SIZE);
+        size = path_size > size ? path_size : size;
+    }
+    return size;
 }
 
 /* The first line, and who holds the VIP. True: the line says something else than before. Without

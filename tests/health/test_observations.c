@@ -174,6 +174,21 @@ TEST(the_worst_file_system_comes_first)
     ck_assert(change.resource == RESOURCE_DISK && change.offender_size == strlen("/srv"));
 }
 
+TEST(a_forecast_names_its_file_system)
+{
+    static char disk[] = "disk", root[] = "/", srv[] = "/srv", *argv[] = {disk, root, srv};
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    struct observation o = {.state = EPHOR__STATE__STATE_WARNING, .output = "/srv full in 3 days"};
+    check.kind = EPHOR__CHECK_KIND__NODE_FIGURE;
+    check.trend_s = 864000;
+    check.argv = argv;
+    check.n_argv = COUNT_OF(argv);
+    adopt(DUTY_NONE);
+    learn(&o, 3);
+    job_report_ops.add_text(&job->report, &change);
+    ck_assert_uint_eq(change.offender_size, strlen(srv));
+}
+
 TEST(the_worst_items_are_kept)
 {
     struct observation o = good;
