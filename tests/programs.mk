@@ -232,7 +232,8 @@ WITH_LITERALS = $(AM_CFLAGS) -Wno-write-strings
 ENGINE_CONTRACT = tests/unit/engine_contract.c tests/unit/engine_world.c tests/bench/engine_bench.c
 
 test_action_reasons_SOURCES = tests/health/restraint.h tests/health/test_core_held_restarts.c \
-	tests/health/test_core_helpful_moves.c tests/health/test_core_probation.c
+	tests/health/test_core_helpful_moves.c tests/health/test_core_probation.c \
+	tests/health/test_core_primaries.c
 test_actor_SOURCES = tests/unit/test_actor.c
 test_announcements_SOURCES = tests/unit/test_announcements.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_archive_SOURCES = tests/unit/test_archive.c tests/ctl/stage_policy.c

@@ -41,6 +41,9 @@ static bool is_change_accepted(const struct core *core, const struct opinion_cha
 {
     if (!is_change_whole(core, change))
         return false;
+    if (change->is_renumbered &&
+        probation_is_just_restored(core, core_check(core, (int32_t)change->check)))
+        return false;
     const struct check *check = core_check(core, (int32_t)change->check);
     return !change->is_provisional || core->rules < RULES_HEALTH ||
            (check_has_power(check) && check->told != STATE_WARNING &&

@@ -151,6 +151,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
         more->stale_until_ms =
             more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
         more->was_cut_off &= more->stale_until_ms != 0;
+        more->was_restarted &= more->stale_until_ms != 0;
         if (more->unconfirmed_stop_ms != 0)
             more->unconfirmed_stop_ms =
                 more->unconfirmed_stop_ms <= now_ms ? 1 : future(more->unconfirmed_stop_ms, now_ms);

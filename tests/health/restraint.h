@@ -22,6 +22,17 @@ static inline void begin(void)
     bench_settle(&b);
 }
 
+static inline void begin_with_three_controllers(void)
+{
+    begin();
+    bench_board(&b, "VVV");
+    for (uint32_t seat = 1; seat <= 3; seat++) {
+        bench_presence(&b, seat, true, 1);
+        bench_say(&b, seat, ON_N1, STATE_OK);
+        bench_say(&b, seat, ON_N2, STATE_OK);
+    }
+}
+
 static inline void end(void)
 {
     bench_close(&b);

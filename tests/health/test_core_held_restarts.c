@@ -58,6 +58,61 @@ TEST(a_timeout_from_the_time_without_a_leader_counts_later, .rows = 2)
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 
+static void followers_see(uint32_t check, enum state state, enum cause cause)
+{
+    b.at_ms += 10;
+    bench_see(&b, 2, check, state, cause);
+    bench_see(&b, 3, check, state, cause);
+}
+
+/* A kept connection hangs or breaks when the network fails. */
+TEST(an_outage_of_the_whole_network_restarts_nothing, .rows = 3)
+{
+    static const enum cause causes[] = {CAUSE_SILENT, CAUSE_HUNG, CAUSE_BROKEN};
+    begin_with_three_controllers();
+    bench_leader(&b, 1);
+    for (uint32_t seat = 1; seat <= 3; seat++)
+        bench_presence(&b, seat, true, 1);
+    followers_see(ON_N1, STATE_CRITICAL, causes[_i]);
+    ck_assert_int_eq(bench_rule(&b), RULE_STALE);
+    followers_see(ON_N1, STATE_OK, CAUSE_NONE);
+    bench_wait(&b, RETURN_MS);
+    ck_assert(restarts(ON_N1) == 0 && !leaves("n1"));
+}
+
+TEST(a_failure_just_after_a_cure_is_checked_again, .rows = 2)
+{
+    begin_with_three_controllers();
+    followers_see(ON_N1, STATE_CRITICAL, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_say(&b, 2, ON_N1, STATE_OK);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert(restarts(ON_N1) == 1 && verdict_is_outdated(b.core, ON_N1));
+    if (_i == 0)
+        passes(ON_N1);
+    bench_wait(&b, 1000);
+    ck_assert_int_eq(restarts(ON_N1), 1 + _i);
+}
+
+TEST(the_refusal_of_a_machine_with_the_same_address_restarts_nothing, .rows = 2)
+{
+    begin_with_three_controllers();
+    bench_reach(&b, "n2", true);
+    bench_reach_from(&b, 2, "n2", false);
+    bench_reach_from(&b, 3, "n2", false);
+    followers_see(ON_N2, STATE_CRITICAL, CAUSE_REFUSED);
+    bench_wait(&b, WINDOW_MS);
+    ck_assert_uint_eq(restarts(ON_N2), 0);
+    if (_i) {
+        fails(ON_N2, CAUSE_REFUSED);
+    } else {
+        bench_reach_from(&b, 2, "n2", true);
+        ck_assert(restarts(ON_N2) == 0 && verdict_is_outdated(b.core, ON_N2));
+        followers_see(ON_N2, STATE_CRITICAL, CAUSE_REFUSED);
+    }
+    ck_assert_uint_eq(restarts(ON_N2), 1);
+}
+
 TEST(a_failure_during_maintenance_is_checked_again)
 {
     begin();

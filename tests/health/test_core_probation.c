@@ -77,6 +77,31 @@ TEST(a_rollback_does_not_act_on_the_results_of_the_typo)
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 
+static void restore_timeout(struct core *core)
+{
+    core_check(core, ON_N1)->keeps_power = core_check(core, ON_N2)->keeps_power = true;
+}
+
+static void restore_checks(struct core *core)
+{
+    change_checks(core);
+    restore_timeout(core);
+}
+
+TEST(a_rollback_acts_on_new_failures_without_a_pass, .rows = 2)
+{
+    struct opinion_change late = {
+        .state = STATE_CRITICAL, .text = "", .cause = CAUSE_HUNG, .is_renumbered = true};
+    begin();
+    apply_typo();
+    apply(_i ? restore_timeout : restore_checks);
+    bench_take(
+        &b, (struct fact){.kind = FACT_OPINIONS, .opinions = {1, b.core->policy_index, &late, 1}});
+    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), 0);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
 TEST(a_change_does_not_make_a_dead_standby_fit)
 {
     draft.can_restart = false;

@@ -3,5 +3,7 @@
 ./whole --servers 5 --scenario promises --seed 9905115683 || exit 1
 # A controller gives the holder up in the moment in which it is elected.
 ./whole --servers 5 --scenario promises --seed 9905291672 || exit 1
+# Two controllers report results from before a restart that has already helped.
+./whole --servers 5 --scenario health --seed 45 || exit 1
 ./whole --servers 5 --scenario health --seeds $((17 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 30 0

@@ -2,12 +2,16 @@
 #include "tests/sim/whole_health.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/verdicts/probation.h"
 #include "tests/sim/whole_check.h"
 
 #include <string.h>
 
-enum { WRONG_PORT = 81, MINUTE_MS = 60000, AILMENT_EVERY_US = 8000000, REPAIR_EVERY_US = 10000000 };
+enum {
+    WRONG_PORT = 81,
+    MINUTE_MS = 60000,
+    AILMENT_EVERY_US = 8000000,
+    ROLLBACK_EVERY_US = 3000000
+};
 
 /* ---- the policy */
 
@@ -104,31 +108,20 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     }
 }
 
-/* A changed check only notifies until it has passed, so a person repairs what failed meanwhile. */
-static void on_repair(struct whole_call *call)
+/* A person rolls the typo back, and Ephor has to repair what has failed meanwhile. */
+static void on_rollback(struct whole_call *call)
 {
-    struct whole *whole = call->whole;
-    const struct whole_controller *leader = whole_leader(whole);
-    whole_call_in(whole, REPAIR_EVERY_US, NULL, NULL, on_repair, NULL);
-    for (int32_t i = 0; leader != NULL && i < whole->profile.services; i++) {
-        const struct core *core = whole_machine_of(leader)->core;
-        int32_t active = core_service(core, i)->active;
-        if (active == NONE ||
-            probation_find_failing(core, core_member(core, active)->checks) == NONE)
-            continue;
-        struct whole_node *node = &whole->nodes[core_member(core, active)->node];
-        if (node->is_down || !whole_check_is_active(whole, i, node))
-            continue;
-        node->services[i] = WHOLE_RUNS;
-        node->leads[i] = whole->profile.has_roles[i];
-    }
+    struct whole_controller *leader = whole_leader(call->whole);
+    whole_call_in(call->whole, ROLLBACK_EVERY_US, NULL, NULL, on_rollback, NULL);
+    if (leader != NULL && whole_machine_of(leader)->policy_digest[1] == '1' + POLICY_WITH_TYPO)
+        whole_policy_offer(leader, 0);
 }
 
 void whole_health_cure(struct whole *whole)
 {
-    whole_call_in(whole, REPAIR_EVERY_US, NULL, NULL, on_repair, NULL);
+    if (whole->health->has_typo)
+        whole_call_in(whole, 0, NULL, NULL, on_rollback, NULL);
     memset(whole->health->ailments, 0, sizeof(whole->health->ailments));
-    whole->health->has_typo = false;
     for (int32_t n = 0; n < whole->profile.nodes; n++)
         whole->nodes[n].ssh_loss_percent = 0;
 }

@@ -33,6 +33,7 @@ void stage_restart(const struct stage *s, struct whole_controller *c);
 
 /* ---- whole_takeover.c */
 
+void takeover_set_up_tie_breaker(const struct stage *s);
 void takeover_run_tie_breaker(const struct stage *first);
 void takeover_run_by_hand(const struct stage *first);
 void takeover_run_harmless(const struct stage *first);

@@ -78,7 +78,15 @@ static void run_typo(struct whole *whole, struct whole_node *holder)
 {
     whole->health->has_typo = true;
     whole_policy_offer(whole_some_controller(whole), POLICY_WITH_TYPO);
-    lose_holder_later(whole, holder);
+    if (chance(whole, 40)) {
+        lose_holder_later(whole, holder);
+        return;
+    }
+    run_for(whole, 1, 8);
+    if (whole->profile.nodes == 2 && chance(whole, 70))
+        set_all(whole, WHOLE_DEAD, false);
+    whole_policy_offer(whole_some_controller(whole), 0);
+    run_for(whole, 5, 5);
 }
 
 /* The new port is the right one, so the check has to get its power. */

@@ -62,7 +62,7 @@ static void set_tie_breaker(const struct stage *s, bool is_on)
     request(whole_leader(s->whole), EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER, is_on);
 }
 
-static void set_up_tie_breaker(const struct stage *s)
+void takeover_set_up_tie_breaker(const struct stage *s)
 {
     s->whole->link.hides_cable = happens(s, 50);
     set_tie_breaker(s, true);
@@ -164,7 +164,7 @@ static void fail_with_tie_breaker(const struct stage *s)
 
 void takeover_run_tie_breaker(const struct stage *first)
 {
-    set_up_tie_breaker(first);
+    takeover_set_up_tie_breaker(first);
     repeat(first, fail_with_tie_breaker);
 }
 
@@ -216,7 +216,7 @@ static void fail_harmlessly(const struct stage *s)
 
 void takeover_run_harmless(const struct stage *first)
 {
-    set_up_tie_breaker(first);
+    takeover_set_up_tie_breaker(first);
     repeat(first, fail_harmlessly);
 }
 
@@ -286,7 +286,7 @@ void takeover_run_storm(const struct stage *s)
 {
     static const int64_t pauses_ms[] = {5, 200, 800, 2500};
     if (happens(s, 80))
-        set_up_tie_breaker(s);
+        takeover_set_up_tie_breaker(s);
     s->whole->link.gateway_losses = happens(s, 70) ? 0 : 6;
     s->whole->world->profile.flush_us = happens(s, 50) ? 1000 : 20000;
     for (int step = 0; step < STORM_STEPS && s->whole->world->violated == NULL; step++) {

@@ -5,6 +5,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_pair.h"
 
 enum { LONG_LEASE_MS = 2500, MOVE_MAX_MS = 15000, STEP_MS = 20 };
 
@@ -285,6 +286,26 @@ static void run_late_rejoin(struct whole_node *first)
     whole_database_receive(standby);
 }
 
+/* ---- one controller of a pair goes on alone while the lease of the other machine still runs */
+
+static void choose_takeover(struct whole *whole)
+{
+    whole->world->profile.heartbeat_ms = 50;
+    whole->profile.is_hosted = whole->controllers_count == 2;
+    whole->profile.lease_ms = whole->profile.guarded_lease_ms = 3 * LONG_LEASE_MS;
+}
+
+static void run_takeover(struct whole_node *holder)
+{
+    struct stage s = {.whole = holder->whole};
+    if (!stage_arrange(&s))
+        return;
+    takeover_set_up_tie_breaker(&s);
+    whole_machine_set_unplugged(s.active, true);
+    await_move(s.active);
+    whole_machine_set_unplugged(s.active, false);
+}
+
 /* ---- the list */
 
 static void choose_nothing(struct whole *whole)
@@ -312,6 +333,7 @@ static const struct trap {
     {"rival", choose_rival, run_rival},
     {"slow_agent", choose_slow_agent, run_slow_agent},
     {"late_rejoin", choose_late_rejoin, run_late_rejoin},
+    {"takeover", choose_takeover, run_takeover},
 };
 
 static const struct trap *trap_of(const struct whole *whole)

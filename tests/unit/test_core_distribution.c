@@ -72,6 +72,16 @@ TEST(test_failover_checks_run_on_three_or_half_of_the_controllers, .first = 1, .
     ck_assert_int_eq(duty(1) == DUTY_NONE, _i <= 3);
 }
 
+TEST(test_presumed_votes_confirm_no_warning)
+{
+    gather("VVVVV", PLACEMENT_SEVERAL);
+    uint32_t second = seat_with(DUTY_ASSIGNED, 0);
+    bench_doubt(&b, seat_with(DUTY_PRIMARY, 0), 0, STATE_OK, STATE_CRITICAL, 1);
+    bench_doubt(&b, second, 0, STATE_OK, STATE_WARNING, 2);
+    bench_doubt(&b, seat_with(DUTY_ASSIGNED, second), 0, STATE_OK, STATE_WARNING, 1);
+    ck_assert_int_eq(first()->verdict, STATE_OK);
+}
+
 TEST(test_one_broken_network_changes_no_verdict, .first = STATE_WARNING,
      .rows = STATE_UNKNOWN + 1 - STATE_WARNING)
 {

@@ -643,3 +643,27 @@ TEST(a_changed_check_has_to_pass_under_its_own_policy)
     say_ok();
     ck_assert(check_has_power(core_check(machine.core, 0)));
 }
+
+static bool has_power_with(uint32_t port, uint32_t timeout_ms)
+{
+    parts.check[0].port = port;
+    parts.check[0].timeout_ms = timeout_ms;
+    ck_assert(adopt());
+    return check_has_power(core_check(machine.core, 0));
+}
+
+TEST(the_definition_that_passed_last_has_power_at_once)
+{
+    ck_assert(has_power_with(80, 500));
+    machine.core->rules = core_rules_max;
+    say_ok();
+    parts.check[0].slow_ms = 100;
+    ck_assert(has_power_with(80, 500));
+    ck_assert(!has_power_with(81, 500) && !has_power_with(82, 500));
+    ck_assert(has_power_with(80, 500));
+    ck_assert(!has_power_with(80, 5) && !has_power_with(80, 499));
+    ck_assert(has_power_with(80, 500));
+    ck_assert(!has_power_with(8080, 500));
+    say_ok();
+    ck_assert(!has_power_with(80, 500));
+}

@@ -20,6 +20,7 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -78,7 +79,11 @@ static int64_t watch_better(struct core *core, int32_t service)
 {
     struct service *s = core_service(core, service);
     uint8_t site = service_settings(s)->site_moves_max == 0 ? site_of_service(core, s) : NO_SITE;
-    int32_t best = s->active == NONE ? NONE : fit_best_near(core, service, s->active, site);
+    /* Rule 26 would undo the failback of a follower whose head has a reason to stay. */
+    bool follows = core->rules >= RULES_HEALTH && s->failback_auto &&
+                   dependency_head(core, service) != service;
+    int32_t best =
+        s->active == NONE || follows ? NONE : fit_best_near(core, service, s->active, site);
     if (best != NONE &&
         (!fit_is_ready(core, best) || better_member_penalty(core, best) > 0 ||
          core_member(core, best)->priority <= core_member(core, s->active)->priority))
@@ -250,6 +255,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     bool moved = false;
     int64_t lapses_ms = lapses_review(core, s, effects);
     address_check_review(core, s);
+    fit_note_peers(core, s);
     for (int n = 0; settle_once(core, service, effects); n++) {
         PRE(n < TRANSITIONS_MAX);
         moved = true;

@@ -12,6 +12,7 @@
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -52,6 +53,12 @@ static void end_restart(struct core *core, int32_t member, enum severity severit
     char name[ID_SIZE];
     step_set(core, core_member(core, member), STEP_IDLE, 0);
     journal_add(effects, severity, EVENT_MEMBER, journal_member(core, member, name), "%s", text);
+}
+
+static void end_cured(struct core *core, int32_t member, struct effects *effects)
+{
+    end_restart(core, member, SEVERITY_INFO, "works again after the restart", effects);
+    evidence_note_cure(core, member);
 }
 
 /* A member that an operator restarts may have worked all along, so its verdict proves nothing yet.
@@ -109,7 +116,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
         return true;
     case STEP_CONFIRMING:
         if (works && (is_over || !is_verdict_from_before(core, m)))
-            end_restart(core, member, SEVERITY_INFO, "works again after the restart", effects);
+            end_cured(core, member, effects);
         else if (is_over)
             end_restart(core, member, SEVERITY_WARNING, "the restart did not help", effects);
         else if (core_node(core, m->node)->reach == REACH_DOWN)

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 /* Could another member do its work, if this one is not restarted again? */
 static bool has_elsewhere(const struct core *core, int32_t member)
@@ -21,6 +22,29 @@ static bool has_elsewhere(const struct core *core, int32_t member)
     int32_t best = fit_best(core, head, core_service(core, head)->active);
     return best != NONE && (!site_is_other(core, best) ||
                             service_settings(core_service(core, head))->site_moves_max > 0);
+}
+
+/* A login proves that a controller talks to the right machine. The others may have no route, or
+ * reach a machine with the same address. */
+static bool fails_only_without_login(const struct core *core, const struct member *m)
+{
+    const struct node *node = core_node(core, m->node);
+    uint32_t up = 0, down = 0;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++) {
+        up |= (uint32_t)(node->reach_by[i] == REACH_UP) << i;
+        down |= (uint32_t)(node->reach_by[i] == REACH_DOWN) << i;
+    }
+    if (core->rules < RULES_HEALTH || m->verdict != STATE_CRITICAL || down == 0)
+        return false;
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (!check_has_power(check) || check_vote(check) != STATE_CRITICAL)
+            continue;
+        struct check_views views = survey_views(core, i);
+        if ((views.good & up) == 0 || views.bad == 0 || (views.bad & ~down) != 0)
+            return false;
+    }
+    return true;
 }
 
 const char *decide_restart_obstacle(const struct core *core, int32_t member, struct decision *d,
@@ -57,6 +81,8 @@ const char *decide_restart_obstacle(const struct core *core, int32_t member, str
         rule_wake(d, node->reach_since_ms + RETURN_MS);
         return _("its node returned a moment ago; waiting for new results of its checks");
     }
+    if (fails_only_without_login(core, m))
+        return _("it fails only for controllers that cannot log in to its node");
     uint32_t tries = core_member_more(core, m)->tries;
     if (tries >= service_settings(s)->restart_tries && has_elsewhere(core, member)) {
         text_format(text, LINE_SIZE, _("restarted %u of %u times in this incident"), tries,

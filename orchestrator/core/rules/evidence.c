@@ -6,9 +6,19 @@
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
+enum { LATE_OPINION_MS = 1000 };
+
 static bool is_stale(const struct core *core, const struct member *m)
 {
     return core->at_ms < core_member_more(core, m)->stale_until_ms;
+}
+
+void evidence_mark_stale(struct core *core, struct member *m, bool was_cut_off)
+{
+    struct member_more *more = core_change_member(core, m);
+    more->was_cut_off = was_cut_off || (more->was_cut_off && is_stale(core, m));
+    more->stale_until_ms = core->at_ms + RETURN_MS;
+    more->was_restarted = false;
 }
 
 static void expire(struct core *core, struct member *m, bool was_cut_off)
@@ -16,9 +26,7 @@ static void expire(struct core *core, struct member *m, bool was_cut_off)
     const struct service *s = core_service(core, m->service);
     if (core->rules < RULES_HEALTH || (!s->can_restart && !verdict_needs_reach(core, s)))
         return;
-    struct member_more *more = core_change_member(core, m);
-    more->was_cut_off = was_cut_off || (more->was_cut_off && is_stale(core, m));
-    more->stale_until_ms = core->at_ms + RETURN_MS;
+    evidence_mark_stale(core, m, was_cut_off);
     stale_service(core, m->service);
 }
 
@@ -34,6 +42,28 @@ void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off)
         if (core_member(core, i)->verdict == STATE_CRITICAL ||
             (was_cut_off && core_is_active(core, i)))
             expire(core, core_member(core, i), was_cut_off);
+}
+
+/* The results of a single controller arrive in order. */
+static bool has_several_sources(const struct core *core, const struct member *m)
+{
+    uint32_t count = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && core->is_controller_list_known; seat++)
+        count += core_sees(core, seat);
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        count += core_check_more(core, core_check(core, i))->census.watchers;
+    return count > 1;
+}
+
+void evidence_note_cure(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    if (core->rules < RULES_HEALTH || is_stale(core, m) || !has_several_sources(core, m))
+        return;
+    struct member_more *more = core_change_member(core, m);
+    more->stale_until_ms = core->at_ms + LATE_OPINION_MS;
+    more->was_restarted = true;
+    more->was_cut_off = false;
 }
 
 static bool may_be_of_network(enum cause cause)
@@ -56,7 +86,8 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
     /* Rule 40 compares the causes, too, also those of a member that has become UNKNOWN. */
     if (m->verdict == STATE_CRITICAL || core_member_more(core, m)->shared_cause != RULE_NONE)
         stale_service(core, m->service);
-    if (is_stale(core, m) && (is_repeated || has_recovered)) {
+    if (is_stale(core, m) && !core_member_more(core, m)->was_restarted &&
+        (is_repeated || has_recovered)) {
         core_change_member(core, m)->stale_until_ms = 0;
         core_change_member(core, m)->was_cut_off = false;
     }
@@ -64,6 +95,8 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
 
 static bool has_just_expired(const struct core *core, const struct member *m)
 {
+    if (core_member_more(core, m)->was_restarted)
+        return is_stale(core, m) && m->since_ms == core->at_ms;
     return core_member_more(core, m)->stale_until_ms == core->at_ms + RETURN_MS;
 }
 
@@ -93,7 +126,13 @@ static bool is_from_before_election(const struct core *core, const struct member
         core_node(core, m->node)->reach != REACH_UP)
         return false;
     int32_t check = tally_worst(core, m->checks);
-    return check != NONE && core_check(core, check)->answers.lost != 0;
+    if (check == NONE)
+        return false;
+    struct check_views views = survey_views(core, check);
+    for (enum cause cause = CAUSE_NONE; cause < CAUSE_COUNT; cause++)
+        if (may_be_of_network(cause) && views.by_cause[cause] != 0)
+            return true;
+    return false;
 }
 
 bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *trace,

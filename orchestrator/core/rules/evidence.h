@@ -11,6 +11,12 @@ void evidence_expire(struct core *core, int32_t member);
 /* Does that for the members of a node. If it was cut off, runs that began then may still fail. */
 void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off);
 
+/* Only sets the state, for a core that is still being filled. */
+void evidence_mark_stale(struct core *core, struct member *member, bool was_cut_off);
+
+/* A restart has cured this member. Slower controllers may still report results from before it. */
+void evidence_note_cure(struct core *core, int32_t member);
+
 /* Call this for each reported opinion, after the verdicts were updated. */
 void evidence_note_opinion(struct core *core, const struct opinion_change *change);
 

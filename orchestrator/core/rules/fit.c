@@ -137,6 +137,43 @@ static bool lacks_holder(const struct core *core, const struct service *s)
            core_node_of(core, s->active)->reach == REACH_DOWN;
 }
 
+/* A database that elects its primary has a check that only one member passes, and no commands. */
+static bool may_elect(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_HEALTH && s->run == RUN_EVERYWHERE && s->member_count > 1 &&
+           !s->can_restart && !s->can_promote;
+}
+
+static bool is_seen_to_serve(const struct core *core, const struct member *m)
+{
+    return m->verdict <= STATE_WARNING && !probation_hides_result(core, m->checks);
+}
+
+void fit_note_peers(struct core *core, const struct service *s)
+{
+    int32_t end = s->member_first + s->member_count, serving = 0, failing = 0;
+    if (!may_elect(core, s))
+        return;
+    for (int32_t i = s->member_first; i < end; i++) {
+        serving += is_seen_to_serve(core, core_member(core, i));
+        failing += core_member(core, i)->verdict == STATE_CRITICAL;
+    }
+    for (int32_t i = s->member_first; i < end; i++) {
+        struct member *m = core_member(core, i);
+        if (m->verdict == STATE_CRITICAL)
+            m->had_peer = false;
+        else if ((serving > 1 || failing > 0) && is_seen_to_serve(core, m))
+            m->had_peer = serving > 1;
+    }
+}
+
+/* Without a result, nothing shows that such a member is the primary. */
+static bool needs_result(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return may_elect(core, core_service(core, m->service)) && !m->had_peer;
+}
+
 /* Rule 43: an address on a member that may not work is no worse than none, but a promotion is. */
 static bool is_last_resort(const struct core *core, int32_t member)
 {
@@ -146,7 +183,7 @@ static bool is_last_resort(const struct core *core, int32_t member)
     bool moves_addresses =
         s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
     return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
-           !has_data && moves_addresses && lacks_holder(core, s);
+           !has_data && !needs_result(core, member) && moves_addresses && lacks_holder(core, s);
 }
 
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
@@ -156,6 +193,10 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     char text[TEXT_SIZE];
     if (!can_begin(core, member, reason))
         return false;
+    if (m->verdict <= STATE_WARNING && needs_result(core, member) &&
+        probation_hides_result(core, m->checks) && !core_is_active(core, member))
+        return refuse(reason, "a changed check has not passed on %s yet",
+                      core_node_of(core, member)->name);
     if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) ||
         is_last_resort(core, member))
         return true;
@@ -255,7 +296,7 @@ bool fit_is_ready(const struct core *core, int32_t member)
     char reason[TEXT_SIZE];
     for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
         int32_t own = dependency_member_on(core, i, m->node);
-        if (own != NONE && !core_is_ready(core, own, reason))
+        if (own != NONE && (!core_is_ready(core, own, reason) || is_doubtful(core, own)))
             return false;
     }
     return core_is_ready(core, member, reason) && !is_doubtful(core, member) &&

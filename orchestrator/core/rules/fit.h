@@ -31,4 +31,8 @@ int64_t fit_again_ms(const struct core *core, int32_t service);
 /* Until when a service without an active member waits for the first results of its members. */
 int64_t fit_waiting_end_ms(const struct core *core, const struct service *s);
 
+/* Updates member.had_peer. That changes only for members with results, whose fitness it does not
+ * affect. */
+void fit_note_peers(struct core *core, const struct service *service);
+
 #endif

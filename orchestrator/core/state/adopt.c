@@ -130,8 +130,6 @@ static void carry_check(struct core *fresh, struct check *to, const struct core 
     if (from->has_more) {
         struct check_more *more = core_change_check(fresh, to);
         *more = *core_check_more(old, from);
-        if (is_changed)
-            more->changed_index = 0;
         if (to->auto_observers != from->auto_observers || (is_changed && to->auto_observers) ||
             (to->observers == 0 && !to->auto_observers))
             more->census = (struct census){0};
@@ -147,17 +145,12 @@ static void carry_checks(struct core *fresh, const struct core *old)
             i < core_check_count(old) && strcmp(core_check_id(old, core_check(old, i)), id) == 0;
         int32_t o = is_in_place ? i : core_find_check(old, id);
         const struct check *from = o == NONE ? NULL : core_check(old, o);
-        bool is_changed = to->probation == PROBATION_CHANGED;
-        enum probation probation = probation_at_adoption(fresh, to, old, from);
-        is_changed &= probation != PROBATION_NONE;
-        /* The failure of a wrong check must not count once the corrected one has passed elsewhere.
-         */
-        if (from != NULL && is_changed && !check_has_power(from) &&
-            check_vote(from) == STATE_CRITICAL)
+        struct probation_terms terms = probation_at_adoption(fresh, to, old, from);
+        if (from != NULL && terms.drops_results)
             to->told = from->told;
         else if (from != NULL)
-            carry_check(fresh, to, old, from, is_changed);
-        to->probation = probation & 3U;
+            carry_check(fresh, to, old, from, terms.is_changed);
+        probation_begin(fresh, to, &terms);
     }
 }
 

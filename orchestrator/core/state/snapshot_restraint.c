@@ -6,12 +6,14 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     const struct member_more *old = core_member_more(core, m);
     bool has_any = old->stale_until_ms != 0 || old->was_cut_off || old->has_lapsed ||
                    old->shared_cause != RULE_NONE;
+    visit_bool(v, &m->had_peer);
     visit_bool(v, &has_any);
     if (!has_any)
         return;
     struct member_more more = *old;
     visit_time(v, &more.stale_until_ms);
     visit_bool(v, &more.was_cut_off);
+    visit_bool(v, &more.was_restarted);
     visit_bool(v, &more.has_lapsed);
     visit_u8(v, &more.shared_cause, RULE_COUNT);
     if (v->mode == VISIT_READ)
@@ -21,15 +23,22 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
 static void visit_check(struct visit *v, struct core *core, struct check *check)
 {
     uint8_t probation = check->probation;
-    uint64_t index = core_check_more(core, check)->changed_index;
+    bool keeps_power = check->keeps_power;
     visit_u8(v, &probation, PROBATION_ENDING + 1);
     if (probation == PROBATION_NONE)
         return;
-    visit_u64(v, &index);
-    if (v->mode == VISIT_READ)
-        check->probation = probation & 3U;
-    if (v->mode == VISIT_READ && index != 0)
-        core_change_check(core, check)->changed_index = index;
+    struct check_more more = *core_check_more(core, check);
+    visit_bool(v, &keeps_power);
+    visit_u64(v, &more.changed_index);
+    visit_u64(v, &more.restored_index);
+    visit_u64(v, &more.trusted.digest);
+    visit_u32(v, &more.trusted.timeout_ms);
+    if (v->mode != VISIT_READ)
+        return;
+    check->probation = probation & 3U;
+    check->keeps_power = keeps_power;
+    if (more.changed_index != 0 || more.restored_index != 0 || more.trusted.digest != 0)
+        *core_change_check(core, check) = more;
 }
 
 static void visit_service(struct visit *v, struct core *core, struct service *s)

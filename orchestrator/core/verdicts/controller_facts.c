@@ -39,6 +39,8 @@ static void follow_rules(struct core *core, struct effects *effects)
     /* Earlier rules have dropped a part of each opinion. */
     for (int i = 0; i < CONTROLLERS_MAX && core->rules < RULES_HEALTH && known >= RULES_HEALTH; i++)
         core->controllers[i].forgotten_index = core->index;
+    if (core->rules < RULES_HEALTH && known >= RULES_HEALTH)
+        stale_services(core);
     core->rules = known;
     core->is_many_stale = core->is_fence_stale = true;
 }
@@ -298,6 +300,18 @@ static void node_freeze(struct core *core, int32_t i, const char *text, struct e
                 node->frozen[0] ? "frozen by a file 'freeze': " : "no longer frozen", node->frozen);
 }
 
+/* Rule 9 weighs the results of a controller by its login, so those from before it are stale. */
+static void note_login(struct core *core, int32_t i, uint32_t seat, enum reach reach)
+{
+    enum reach before = (enum reach)core_node(core, i)->reach_by[seat - 1];
+    core_node(core, i)->reach_by[seat - 1] = (uint8_t)reach;
+    if (core->rules < RULES_HEALTH || before == reach)
+        return;
+    stale_node(core, i);
+    if (before == REACH_DOWN && core_node(core, i)->reach == REACH_UP)
+        evidence_expire_node(core, i, false);
+}
+
 void controllers_apply_reach(struct core *core, const struct fact *f, struct effects *effects)
 {
     uint32_t seat = f->reach.controller;
@@ -317,7 +331,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     if (core->rules >= RULES_SAFE && f->reach.boot != 0)
         fence_note_boot(core, i, f->reach.boot, effects);
     if (is_told) /* after what a boot means: nobody reached it then */
-        core_node(core, i)->reach_by[seat - 1] = (uint8_t)reach;
+        note_login(core, i, seat, reach);
     core_mark_to_diagnose(core, core_node(core, i));
     verdict_refresh_silence(core, i);
     if (f->reach.guard != GUARD_UNTOLD && f->reach.guard != core_node(core, i)->guard) {

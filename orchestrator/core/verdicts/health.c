@@ -32,7 +32,7 @@ struct health health_of_check(const struct core *core, int32_t i)
 /* Other checks only inform, for example about a disk. One on probation may be mistyped. */
 static bool measures_serving(const struct core *core, const struct check *check)
 {
-    if (check->probation != PROBATION_NONE && !check->asks_holder)
+    if (check->probation != PROBATION_NONE && !check->keeps_power && !check->asks_holder)
         return false;
     if (check->scope == SCOPE_VIP)
         return !site_excuses_check(core, check);

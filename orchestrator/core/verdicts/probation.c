@@ -5,6 +5,7 @@
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 #include <string.h>
 
@@ -17,21 +18,24 @@ static bool may_member_serve(const struct core *core, int32_t i)
     if (s->run == RUN_ACTIVE && s->active != NONE)
         m = core_member(core, s->active);
     if (m->is_known || m->told != STATE_UNKNOWN)
-        return m->told != STATE_CRITICAL;
+        return m->told != STATE_CRITICAL && !m->was_down;
     for (int32_t other = s->member_first; other < s->member_first + s->member_count; other++)
         if (core_member(core, other)->told <= STATE_WARNING)
             return true;
     return false;
 }
 
-static bool may_target_serve(const struct core *fresh, const struct check *check,
-                             const struct core *old)
+static int32_t find_old_target(const struct core *fresh, const struct check *check,
+                               const struct core *old)
 {
     static const enum noun nouns[] = {
         [SCOPE_MEMBER] = NOUN_MEMBER, [SCOPE_NODE] = NOUN_NODE, [SCOPE_VIP] = NOUN_VIP};
-    int32_t o = core_find_same(old, fresh, nouns[check->scope], check->target, check->target);
-    if (o == NONE)
-        return false;
+    return core_find_same(old, fresh, nouns[check->scope], check->target, check->target);
+}
+
+static bool may_target_serve(const struct core *fresh, const struct check *check,
+                             const struct core *old, int32_t o)
+{
     if (check->scope == SCOPE_VIP)
         return !check->asks_holder && core_vip(old, o)->holder != NONE;
     if (check->scope == SCOPE_NODE)
@@ -41,32 +45,93 @@ static bool may_target_serve(const struct core *fresh, const struct check *check
            strcmp(core_node_of(old, o)->address, core_node_of(fresh, check->target)->address) == 0;
 }
 
-enum probation probation_at_adoption(const struct core *fresh, const struct check *to,
-                                     const struct core *old, const struct check *from)
+/* A check that keeps its power is on probation all the same, because its first pass counts for the
+ * other members, and because a rollback needs its trusted definition. */
+static struct probation_terms judge_change(const struct core *fresh, const struct check *to,
+                                           const struct core *old, const struct check *from)
 {
     bool is_changed = to->probation == PROBATION_CHANGED;
     bool is_new = from == NULL || (to->failover && !from->failover);
-    if (from != NULL && from->probation != PROBATION_NONE)
-        return is_changed ? PROBATION_CHANGED : (enum probation)from->probation;
-    if (old->rules < RULES_HEALTH || (!is_changed && !is_new) || !may_target_serve(fresh, to, old))
-        return PROBATION_NONE;
+    enum probation before = from == NULL ? PROBATION_NONE : (enum probation)from->probation;
+    struct probation_terms terms = {.probation = is_changed ? PROBATION_CHANGED : before};
+    if (old->rules < RULES_HEALTH)
+        return (struct probation_terms){.probation = PROBATION_NONE};
+    if (before != PROBATION_NONE && !from->keeps_power)
+        return terms;
+    if (!is_changed && !is_new) {
+        terms.keeps_power = from->keeps_power;
+        return terms;
+    }
+    int32_t target = find_old_target(fresh, to, old);
     /* The policy is not to blame for a problem that this check had already reported. */
-    if (from != NULL && !to->failover && from->told != STATE_OK)
-        return PROBATION_NONE;
-    return is_changed ? PROBATION_CHANGED : PROBATION_OPEN;
+    terms.keeps_power = target == NONE || !may_target_serve(fresh, to, old, target) ||
+                        (from != NULL && !to->failover && from->told != STATE_OK);
+    if (terms.keeps_power && (target == NONE || !to->failover))
+        return (struct probation_terms){.probation = PROBATION_NONE};
+    if (terms.probation != PROBATION_CHANGED)
+        terms.probation = PROBATION_OPEN;
+    return terms;
+}
+
+struct probation_terms probation_at_adoption(const struct core *fresh, const struct check *to,
+                                             const struct core *old, const struct check *from)
+{
+    struct probation_terms terms = judge_change(fresh, to, old, from);
+    if (from == NULL || terms.probation == PROBATION_NONE)
+        return terms;
+    terms.is_changed = to->probation == PROBATION_CHANGED;
+    /* A longer timeout keeps the old results, and rule 39 can repeat only those of a member. */
+    terms.is_restored =
+        to->keeps_power && (terms.is_changed || (to->scope == SCOPE_MEMBER && !from->keeps_power));
+    terms.keeps_power |= terms.is_restored;
+    terms.trusted = core_check_more(old, from)->trusted.digest != 0
+                        ? core_check_more(old, from)->trusted
+                        : core_check_more(fresh, to)->trusted;
+    terms.drops_results =
+        terms.is_changed && !check_has_power(from) &&
+        (check_vote(from) == STATE_CRITICAL ||
+         (terms.is_restored && survey_has_bad_opinion(old, (int32_t)(from - core_check(old, 0)))));
+    return terms;
+}
+
+static void end_probation(struct core *core, struct check *check)
+{
+    check->probation = PROBATION_NONE;
+    check->keeps_power = false;
+    if (!check->has_more)
+        return;
+    struct check_more *more = core_change_check(core, check);
+    more->changed_index = more->restored_index = 0;
+    memset(&more->trusted, 0, sizeof(more->trusted));
+}
+
+void probation_begin(struct core *core, struct check *check, const struct probation_terms *terms)
+{
+    if (terms->probation == PROBATION_NONE) {
+        end_probation(core, check);
+        return;
+    }
+    check->probation = terms->probation & 3U;
+    check->keeps_power = terms->keeps_power;
+    if (terms->trusted.digest != 0)
+        core_change_check(core, check)->trusted = terms->trusted;
+    if (check->has_more && (terms->is_changed || terms->is_restored))
+        core_change_check(core, check)->changed_index = 0;
+    if (terms->is_restored && terms->is_changed)
+        core_change_check(core, check)->restored_index = core->policy_index;
+    else if (terms->is_restored)
+        evidence_mark_stale(core, core_member(core, check->target), true);
+}
+
+bool probation_is_just_restored(const struct core *core, const struct check *check)
+{
+    return check->keeps_power && core_check_more(core, check)->restored_index == core->policy_index;
 }
 
 void probation_note_pass(struct check *check)
 {
     if (check->probation == PROBATION_CHANGED)
         check->probation = PROBATION_OPEN;
-}
-
-static void end_probation(struct core *core, struct check *check)
-{
-    check->probation = PROBATION_NONE;
-    if (check->has_more)
-        core_change_check(core, check)->changed_index = 0;
 }
 
 /* Whatever made it pass here may just have repaired the other members, too. */
@@ -76,19 +141,20 @@ static void end_on_member(struct core *core, int32_t member, const char *name)
         struct check *check = core_check(core, i);
         if (check->probation == PROBATION_NONE || strcmp(core_check_name(core, check), name) != 0)
             continue;
+        if (check->failover && !check->keeps_power &&
+            health_of_check(core, i).serving == SERVING_NO)
+            evidence_expire(core, member);
         if (check->is_known)
             end_probation(core, check);
         else
             check->probation = PROBATION_ENDING;
-        if (check->failover && health_of_check(core, i).serving == SERVING_NO)
-            evidence_expire(core, member);
     }
 }
 
 static void note_failure(struct core *core, struct check *check, struct effects *effects)
 {
     bool is_inherited = check->probation == PROBATION_CHANGED && check->since_ms < core->adopted_ms;
-    if (is_inherited || core_check_more(core, check)->changed_index != 0)
+    if (is_inherited || check->keeps_power || core_check_more(core, check)->changed_index != 0)
         return;
     core_change_check(core, check)->changed_index = core->policy_index;
     if (check->failover)
@@ -121,6 +187,14 @@ bool probation_review(struct core *core, int32_t i, struct effects *effects)
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
         end_on_member(core, m, core_check_name(core, check));
     return true;
+}
+
+bool probation_hides_result(const struct core *core, int32_t first)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
+        if (core_check(core, i)->failover && !check_has_power(core_check(core, i)))
+            return true;
+    return false;
 }
 
 int32_t probation_find_failing(const struct core *core, int32_t first)

@@ -174,6 +174,11 @@ static enum state verdict_of_check(const struct core *core, int32_t i, bool *is_
     struct count count = count_opinions(core, i, true, presumes_ok);
     *is_known = count.is_known;
     enum state state = agreed(check, &count);
+    /* The presumption ends with a WARNING, so one that rested on it would come and go. */
+    if (core->rules >= RULES_HEALTH && presumes_ok && count.has_doubt && state == STATE_WARNING) {
+        struct count answered = count_opinions(core, i, true, false);
+        state = agreed(check, &answered);
+    }
     if (count.has_doubt && !is_confirmed(core, check, state, &count)) {
         count = count_opinions(core, i, false, presumes_ok);
         state = agreed(check, &count);

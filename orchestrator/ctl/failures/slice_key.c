@@ -104,6 +104,7 @@ static void add_member(struct slice_key *key, const struct core *core, const str
     more.left_until_ms = unless_older(core, more.left_until_ms, 0);
     more.stale_until_ms = unless_older(core, more.stale_until_ms, 0);
     more.was_cut_off &= more.stale_until_ms != 0;
+    more.was_restarted &= more.stale_until_ms != 0;
     flatten_text(more.unready);
     add(key, &m, sizeof(m));
     add(key, &more, sizeof(more));

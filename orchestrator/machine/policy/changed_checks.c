@@ -2,13 +2,16 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/state/names.h"
+#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
-bool changed_checks_differ(const Ephor__Check *old, const Ephor__Check *fresh)
+/* Returns `fresh` with those settings of `old` that have no influence on a result. */
+static Ephor__Check align(const Ephor__Check *old, const Ephor__Check *fresh)
 {
     Ephor__Check like = *fresh;
     like.id = old->id;
@@ -36,33 +39,71 @@ bool changed_checks_differ(const Ephor__Check *old, const Ephor__Check *fresh)
     like.observers = old->observers;
     like.auto_observers = old->auto_observers;
     like.compare_first = old->compare_first;
+    return like;
+}
+
+bool changed_checks_differ(const Ephor__Check *old, const Ephor__Check *fresh)
+{
+    Ephor__Check like = align(old, fresh);
     return !message_equals(old, &like);
 }
 
-static bool differ_packed(const ProtobufCBinaryData *old, const ProtobufCBinaryData *fresh)
+/* A slow answer and a certificate that expires soon are findings of a target that serves. */
+static struct definition define(const ProtobufCBinaryData *packed)
 {
-    if (old->len == fresh->len && memcmp(old->data, fresh->data, old->len) == 0)
-        return false;
-    Ephor__Check *a = message_unpack(&ephor__check__descriptor, old->len, old->data);
-    Ephor__Check *b = message_unpack(&ephor__check__descriptor, fresh->len, fresh->data);
-    PRE(a != NULL && b != NULL);
-    bool differs = changed_checks_differ(a, b);
-    ephor__check__free_unpacked(a, NULL);
-    ephor__check__free_unpacked(b, NULL);
-    return differs;
+    static const Ephor__Check blank = EPHOR__CHECK__INIT;
+    Ephor__Check *check = message_unpack(&ephor__check__descriptor, packed->len, packed->data);
+    PRE(check != NULL);
+    Ephor__Check like = align(&blank, check);
+    like.slow_ms = 0;
+    like.tls_warning_days = check->tls_warning_days > 0;
+    like.tls_critical_days = check->tls_critical_days > 0;
+    ProtobufCBinaryData bytes = message_to_bytes(&like);
+    struct definition definition = {XXH3_64bits(bytes.data, bytes.len) | 1U,
+                                    check->kind == EPHOR__CHECK_KIND__PASSIVE ? 0
+                                                                              : check->timeout_ms};
+    free(bytes.data);
+    ephor__check__free_unpacked(check, NULL);
+    return definition;
 }
 
-enum { COMPARISONS_KEPT = 61 };
+enum { DEFINITIONS_KEPT = 127 };
 
-struct comparison { /* Most checks share their definition with many others. */
-    const uint8_t *old, *fresh;
-    bool differs;
+struct kept { /* Most checks share their definition with many others. */
+    const uint8_t *packed;
+    struct definition definition;
 };
+
+static struct definition look_up(struct kept list[DEFINITIONS_KEPT],
+                                 const ProtobufCBinaryData *packed)
+{
+    struct kept *kept = &list[(uintptr_t)packed->data % DEFINITIONS_KEPT];
+    if (kept->packed != packed->data)
+        *kept = (struct kept){packed->data, define(packed)};
+    return kept->definition;
+}
+
+static bool passes_like(struct definition fresh, struct definition old)
+{
+    return fresh.digest == old.digest && fresh.timeout_ms >= old.timeout_ms;
+}
+
+/* A trusted definition costs a check_more, and a large fleet has mostly checks that only report. */
+static bool can_cause_action(const struct core *core, const struct check *check)
+{
+    if (!check_has_power(check))
+        return false;
+    if (check->scope != SCOPE_MEMBER)
+        return check->scope == SCOPE_VIP || core_node(core, check->target)->members != NONE;
+    const struct service *s = core_service(core, core_member(core, check->target)->service);
+    return s->can_restart || s->is_tied || verdict_needs_reach(core, s);
+}
 
 void changed_checks_mark(struct core *fresh, const ProtobufCBinaryData *fresh_policy,
                          const struct core *old, const ProtobufCBinaryData *old_policy)
 {
-    struct comparison kept[COMPARISONS_KEPT] = {{NULL, NULL, false}};
+    struct kept kept_old[DEFINITIONS_KEPT] = {{.packed = NULL}};
+    struct kept kept_fresh[DEFINITIONS_KEPT] = {{.packed = NULL}};
     ProtobufCBinaryData *definitions = calloc(old->shape.checks + 1, sizeof(*definitions));
     struct part_walk walk = part_walk(old_policy, POLICY_CHECKS);
     struct policy_part part;
@@ -72,14 +113,19 @@ void changed_checks_mark(struct core *fresh, const ProtobufCBinaryData *fresh_po
     walk = part_walk(fresh_policy, POLICY_CHECKS);
     for (int32_t i = 0, o = NONE; i < core_check_count(fresh) && part_next(&walk, &part); i++) {
         o = core_find_same(old, fresh, NOUN_CHECK, i, o + 1);
-        if (o == NONE)
+        if (o == NONE || (definitions[o].len == part.whole.len &&
+                          memcmp(definitions[o].data, part.whole.data, part.whole.len) == 0))
             continue;
-        struct comparison *c = &kept[(uintptr_t)part.whole.data % COMPARISONS_KEPT];
-        if (c->old != definitions[o].data || c->fresh != part.whole.data)
-            *c = (struct comparison){definitions[o].data, part.whole.data,
-                                     differ_packed(&definitions[o], &part.whole)};
-        if (c->differs)
-            core_check(fresh, i)->probation = PROBATION_CHANGED;
+        struct check *check = core_check(fresh, i);
+        struct definition was = look_up(kept_old, &definitions[o]);
+        struct definition is = look_up(kept_fresh, &part.whole);
+        struct definition trusted = core_check_more(old, core_check(old, o))->trusted;
+        check->keeps_power = passes_like(is, trusted);
+        if (passes_like(is, was))
+            continue;
+        check->probation = PROBATION_CHANGED;
+        if (can_cause_action(old, core_check(old, o)))
+            core_change_check(fresh, check)->trusted = was;
     }
     free(definitions);
 }

@@ -8,7 +8,9 @@
 /* Could `fresh` fail where `old` passes? Pace, damping and a longer timeout make no difference. */
 bool changed_checks_differ(const Ephor__Check *old, const Ephor__Check *fresh);
 
-/* Sets PROBATION_CHANGED in such checks of `fresh`, for core_adopt. Both policies are valid. */
+/* Prepares `fresh` for core_adopt. A check that could fail where it passed gets PROBATION_CHANGED,
+ * and its previous definition as `trusted`. One that returns to its trusted definition gets
+ * keeps_power. Both policies are valid. */
 void changed_checks_mark(struct core *fresh, const ProtobufCBinaryData *fresh_policy,
                          const struct core *old, const ProtobufCBinaryData *old_policy);
 
