@@ -32,11 +32,13 @@ class Graphs(Daemon):
         return {series["label"]: series for series in found if series["points"]}
 
     def notifications(self) -> list[str]:
+        """On a busy machine the controller also reports its own lag."""
         path = self.work / "notified"
-        return [line for line in path.read_text().splitlines() if line] if path.exists() else []
+        return [line for line in path.read_text().splitlines() if "web2" in line] if path.exists() else []
 
     def count_recorded_notifications(self) -> int:
-        return self.get("/api/v1/journal")[1].count('"event":"notice"')
+        return sum(line["event"] == "notice" and "web2" in line["text"]
+                   for line in self.view("journal?count=1000")["lines"])
 
     def latest_result(self) -> str:
         found = re.search('<p class="answer">(.*?)</p>', self.get("/checks/node/web2/disk")[1])

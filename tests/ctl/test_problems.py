@@ -19,6 +19,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from harness import HANG_S, Daemon, claim, request, run_cases, wait_for  # noqa: E402
+from outcome import in_time  # noqa: E402
 
 NODES, SERVICES = 50, 200
 FULL = "/ is 99% full, 212 MiB free"
@@ -143,6 +144,7 @@ def test_a_second_check_is_reported_even_after_an_acknowledgement(shop):
     shop.report([("n5", "disk", 0, "fine")])
     wait_for("only the memory", lambda: len(shop.status()["problems"]) == 1)
     mail = shop.mail('the problem was "disk: / is 85% full"')
+    in_time("lagged" not in mail.get_content(), "the controller has lagged, and the same mail reports that")
     claim(re.match(r"\[OK\] n5: disk is ok again after \d\S* \(shop\)$", mail["Subject"]), mail["Subject"])
     shop.report([("n6", "disk", 2, FULL)])  # mails arrive in order
     wait_for("the next mail", lambda: any(FULL in mail.get_content() for mail in shop.smtp.mails))
@@ -157,9 +159,11 @@ def test_a_database_and_a_certificate_are_one_row_each(shop):
     shop.report([(node_of(i), f"c{i}", 2, "refused") for i in (0, 1)] +
                 [(node_of(i), f"c{i}", 1, f"HTTP 200 in {i} ms, " + ends % (1 if i < 13 else 2))
                  for i in range(10, 14)])
-    wait_for("six problems", lambda: shop.status()["summary"]["problems"] == 6)
-    causes = {p["object"]: p["cause"] for p in shop.status()["problems"]}
-    claim(causes == {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}, causes)
+
+    def causes():
+        return {p["object"]: p["cause"] for p in shop.status()["problems"]}
+    wanted = {"s0": None, "s1": "s0", "s10": None, "s11": "s10", "s12": "s10", "s13": None}
+    wait_for(lambda: f"{wanted} instead of {causes()}", lambda: causes() == wanted)
 
 
 def test_a_switch_is_one_row_and_is_acknowledged_once(shop):
@@ -187,9 +191,11 @@ def test_the_wall_shows_each_cause_among_hundreds_of_consequences(shop):
     shop.report([(name, "ping", 2, SILENT) for name in ["sw1", "sw2"] + [f"n{i}" for i in range(1, NODES)]] +
                 [("n50", "disk", 1, "/ is 90% full")])
     wait_for("51 nodes, their services and a disk", lambda: shop.status()["summary"]["problems"] >= 248)
-    section = re.search(r'<section id="problems".*?</section>', shop.page("/?view=wall"), re.S).group()
-    names = re.findall("<strong>(.*?)</strong>", section)
-    claim(set(names) - {"shop"} == {"sw1", "sw2", "n50"}, names)
+
+    def names():
+        section = re.search(r'<section id="problems".*?</section>', shop.page("/?view=wall"), re.S).group()
+        return set(re.findall("<strong>(.*?)</strong>", section)) - {"shop"}
+    wait_for(lambda: f"three causes instead of {names()}", lambda: names() == {"sw1", "sw2", "n50"})
 
 
 def test_a_certificate_that_becomes_critical_elsewhere_is_new(shop):
