@@ -74,6 +74,9 @@ def test_checks_and_messages_outlive_the_resolver(daemon):
     def is_stored(name):
         return any(name in path.read_text("utf-8") for path in daemon.work.glob("state/names-*/0"))
 
+    def causes():
+        return [(p["object"], p["state"]) for p in daemon.view("status")["problems"] if not p["cause"]]
+
     def all_pass():
         return [c["observed"] for c in daemon.view("status")["checks"] if "/n1/" in c["id"]] == ["ok"] * 3
 
@@ -89,9 +92,8 @@ def test_checks_and_messages_outlive_the_resolver(daemon):
         wait_for("the checks pass", all_pass, every=0.5)
         wait_for("both receivers are notified", lambda: pages and mails, 90)
         claim([item["object"] for item in pages[0]["items"]] == ["name resolution"], pages)
-        problems = daemon.view("status")["problems"]
-        claim([(p["object"], p["state"]) for p in problems if not p["cause"]] == [("name resolution", "critical")],
-              problems)
+        # On a busy machine the controller briefly warns of its own lag.
+        wait_for(lambda: f"one cause instead of {causes()}", lambda: causes() == [("name resolution", "critical")])
         daemon.stop()
 
 
