@@ -35,6 +35,19 @@ static const char *minute_of(int64_t wall_ms, char text[40])
     return text;
 }
 
+bool notifications_is_view_only(const struct notifications *notifications, const struct core *core,
+                                const char *name)
+{
+    struct object object;
+    for (uint32_t i = 0; core->rules >= RULES_HEALTH && i < notifications->receiver_count; i++) {
+        const struct notified_problem *told =
+            notifications_notified(&notifications->receivers[i], name);
+        if (told != NULL && (told->is_view_only || !object_find(core, name, &object)))
+            return true;
+    }
+    return false;
+}
+
 /* Each kind has its own limit, so that downtimes cannot keep a problem from being acknowledged. */
 static const char *why_full(const struct notifications *notifications, const struct core *core,
                             enum silence_kind kind, char text[LINE_SIZE])

@@ -203,19 +203,6 @@ bool object_has_problem(const struct core *core, const struct object *object)
             (object_flaps(core, object) || is_disputed(core, object)));
 }
 
-bool notifications_is_view_only(const struct notifications *notifications, const struct core *core,
-                                const char *name)
-{
-    struct object object;
-    for (uint32_t i = 0; core->rules >= RULES_HEALTH && i < notifications->receiver_count; i++) {
-        const struct notified_problem *told =
-            notifications_notified(&notifications->receivers[i], name);
-        if (told != NULL && (told->is_view_only || !object_find(core, name, &object)))
-            return true;
-    }
-    return false;
-}
-
 /* ---------------------------------------------------------------- silence */
 
 struct occurrence silence_period(const struct silence *silence, int64_t wall_ms)
