@@ -3,7 +3,8 @@
  * performance data.
  *
  * A kept connection may lead to an old process, or a firewall may have forgotten it. A request that
- * fails on one, or waits for half of its time, is therefore repeated on a new one. */
+ * fails on one, or waits for half of its time, is therefore repeated on a new one. A
+ * request that must not be repeated gets a connection of its own. */
 #include "checks/check_ops.h"
 #include "checks/client_cert.h"
 #include "checks/failure.h"
@@ -188,6 +189,14 @@ static int64_t time_left_ms(const struct http_run *http)
     return left_ms > 0 ? left_ms : 1;
 }
 
+/* RFC 9110, 9.2.2 lists these methods. */
+static bool is_idempotent(const struct http_request *request)
+{
+    if (request->method == NULL || request->method[0] == '\0')
+        return request->body == NULL;
+    return text_has_word("GET HEAD OPTIONS TRACE PUT DELETE", request->method);
+}
+
 static void on_answer(void *data, const struct http_answer *answer);
 static void on_repeated(void *data, const struct http_answer *answer);
 
@@ -202,11 +211,9 @@ static int start_call(struct http_run *http, const Ephor__Check *check, bool is_
         .ca_path = check->tls_ca,
         .tls_verify = check->tls_verify,
         .wants_certificate = check->tls_warning_days > 0 || check->tls_critical_days > 0,
-        .keepalive_s = check->keepalive ? HTTP_KEEPALIVE_S : 0,
         .is_fresh = is_repetition,
         .timeout_ms = time_left_ms(http),
         .body_max = search_size(http) > 0 ? search_size(http) : BODY_MAX,
-        .drain_max = check->keepalive && !is_repetition ? DRAIN_MAX : 0,
         .on_step = context->on_step,
         .step_data = context->step_data,
     };
@@ -215,6 +222,10 @@ static int start_call(struct http_run *http, const Ephor__Check *check, bool is_
     int err = http->session == NULL ? ERR_OK : prepare_step(http, &request, e);
     if (err != ERR_OK)
         return err;
+    if (check->keepalive && is_idempotent(&request)) {
+        request.keepalive_s = HTTP_KEEPALIVE_S;
+        request.drain_max = is_repetition ? 0 : DRAIN_MAX;
+    }
     return is_repetition
                ? http_start(&http->repetition, context->http, &request, on_repeated, http, e)
                : http_start(&http->call, context->http, &request, on_answer, http, e);

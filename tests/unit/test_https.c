@@ -198,6 +198,22 @@ TEST(a_failure_on_a_kept_connection_is_repeated_on_a_new_one, .rows = 4)
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "status", "HTTP 200");
 }
 
+/* nginx numbers its connections. */
+TEST(only_idempotent_requests_use_a_kept_connection, .rows = 4)
+{
+    char ways[][16] = {"method=PUT", "method=POST", "method=PATCH", "send=x"};
+    char json[] = "json=connection", *params[] = {json, ways[_i]};
+    Ephor__Check check = check_of("https", tls_port, "/stale");
+    check.keepalive = true;
+    check.params = params;
+    check.n_params = 1;
+    double kept = perfdata_value(observe(&t, &check), "value");
+    check.n_params = 2;
+    for (int round = 1; round <= 2; round++)
+        ck_assert_double_eq(perfdata_value(observe(&t, &check), "value"),
+                            _i == 0 ? kept : kept + round);
+}
+
 /* Between a check and nginx, for one connection: damages the client's goodbye, a record of 24
  * bytes, so that the server ends TLS with an alert. */
 static pid_t damage_goodbye(uint16_t *own_port)
