@@ -114,6 +114,8 @@ static bool census_from_message(const Ephor__Census *m, struct fact *fact,
                                      .silent = from->silent,
                                      .unconfirmed = from->unconfirmed};
         to->failing_percent = from->failing_percent;
+        to->items = (struct item_set){.bits = from->item_bits, .count = from->item_count};
+        to->item_state = from->item_state;
         if ((from->n_failing > 0 &&
              !counts_from_message(from->failing, from->n_failing, to->failing)) ||
             !counts_from_message(from->votes, from->n_votes, to->votes) ||

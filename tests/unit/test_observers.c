@@ -4,6 +4,7 @@
 #include "orchestrator/quorum/members/observers.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/quorum/peers/relay.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -27,7 +28,8 @@ static struct sent { /* to one observer */
 } sent[2];
 static size_t queued;
 static int send_error;
-static bool is_urgent; /* in what observers say */
+static bool is_urgent, is_provisional; /* in what observers say */
+static uint32_t item_count;
 
 static Ephor__Fact *proposed; /* NULL: none is on its way */
 static proposal_then *then;
@@ -209,6 +211,8 @@ static void say(uint32_t id, bool full, uint64_t policy_index, uint32_t check, i
     Ephor__Report r = EPHOR__REPORT__INIT;
     c.check = check;
     c.urgent = is_urgent;
+    c.provisional = is_provisional;
+    c.item_count = item_count;
     c.state = (Ephor__State)state;
     opinions.policy_index = policy_index;
     opinions.changes = list;
@@ -364,6 +368,54 @@ TEST(urgent_findings_are_proposed_again_under_new_rules)
     observers_work(q.observers);
     end_proposal(ERR_OK);
     ck_assert_uint_eq(core_check_more(core, core_check(core, 1))->census.urgent, 1);
+}
+
+static void lead_with_health(void)
+{
+    q.machine.core->rules = RULES_HEALTH;
+    lead(true);
+    link_both();
+    observers_work(q.observers);
+}
+
+/* Returns whether that has caused an entry. */
+static bool report_from_both(bool is_full, enum state state)
+{
+    uint64_t before = written;
+    say(ONE, is_full, q.machine.policy_index, 1, (int)state);
+    say(TWO, is_full, q.machine.policy_index, 1, (int)state);
+    gathered();
+    if (proposed != NULL)
+        end_proposal(ERR_OK);
+    return written != before;
+}
+
+TEST(a_provisional_result_neither_ends_a_problem_nor_proves_a_check, .rows = 3)
+{
+    struct check *check = core_check(q.machine.core, 1);
+    lead_with_health();
+    check->failover = true;
+    if (_i == 1)
+        report_from_both(true, STATE_CRITICAL);
+    check->probation = _i == 2 ? PROBATION_OPEN : PROBATION_NONE;
+    is_provisional = true;
+    report_from_both(true, STATE_OK);
+    ck_assert_uint_eq(census(1)->votes[STATE_OK], _i == 0 ? 2 : 0);
+    is_provisional = false;
+    report_from_both(false, STATE_OK);
+    ck_assert_uint_eq(census(1)->votes[STATE_OK], 2);
+}
+
+TEST(a_further_item_is_news)
+{
+    lead_with_health();
+    item_count = 1;
+    ck_assert(report_from_both(true, STATE_CRITICAL));
+    ck_assert(!report_from_both(true, STATE_CRITICAL));
+    ck_assert_int_eq(check_news_ms(q.machine.core, 1), 0);
+    item_count = 2;
+    ck_assert(report_from_both(false, STATE_CRITICAL));
+    ck_assert_int_gt(check_news_ms(q.machine.core, 1), 0);
 }
 
 TEST(the_leader_proposes_what_changed_once)

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -46,6 +47,23 @@ static bool is_change_whole(const struct core *core, const struct census_change 
            distribution_has_observers(core, core_check(core, (int32_t)change->check));
 }
 
+bool observer_census_has_other_items(const struct core *core, const struct census_change *change)
+{
+    const struct check *check = core_check(core, (int32_t)change->check);
+    const struct check_news *news = &core_check_more(core, check)->news;
+    if (core->rules < RULES_HEALTH || change->items.count == 0 ||
+        change->item_state != check_vote(check))
+        return false;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if (o->is_known && (o->attempts > 0 ? o->suspect : o->state) == check_vote(check) &&
+            core_sees(core, seat))
+            return false;
+    }
+    return news->state != change->item_state || news->items.bits != change->items.bits ||
+           news->items.count != change->items.count;
+}
+
 static void apply_change(struct core *core, const struct census_change *change,
                          struct effects *effects)
 {
@@ -62,6 +80,10 @@ static void apply_change(struct core *core, const struct census_change *change,
     if (census.newest[STATE_OK] > 0 || census.newest[STATE_WARNING] > 0)
         probation_note_pass(check);
     verdict_on_opinion(core, (int32_t)change->check, effects);
+    if (observer_census_has_other_items(core, change))
+        check_news_note_items(core, &(struct opinion_change){.check = change->check,
+                                                             .state = check_vote(check),
+                                                             .items = change->items});
     distribution_find(core, check, &is);
     if (is.observers != was.observers) /* a controller gets a place, or loses one */
         verdict_touch(effects, change->check);

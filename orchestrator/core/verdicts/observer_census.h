@@ -7,4 +7,8 @@
 
 void observer_census_apply(struct core *core, const struct fact *fact, struct effects *effects);
 
+/* Would it change the failing items of its check? Those of a controller take precedence, because
+ * the text of the check names them. */
+bool observer_census_has_other_items(const struct core *core, const struct census_change *change);
+
 #endif

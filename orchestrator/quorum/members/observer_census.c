@@ -82,11 +82,26 @@ bool census_describe(struct census_table *table, struct voice *voice, uint32_t c
     struct said *before = &voice->said[check];
     if (memcmp(before, &said, sizeof(said)) == 0)
         return true;
-    count(&table->tallies[check], voice, before, UINT32_MAX);
-    count(&table->tallies[check], voice, &said, 1);
+    struct tally *tally = &table->tallies[check];
+    count(tally, voice, before, UINT32_MAX);
+    count(tally, voice, &said, 1);
+    if (tally->newest[tally->item_state] == 0)
+        tally->items = (struct item_set){.count = 0};
     *before = said;
     soil(table, check);
     return true;
+}
+
+void census_note_items(struct census_table *table, const struct voice *voice, uint32_t check,
+                       struct item_set items)
+{
+    const struct said *said = &voice->said[check];
+    uint8_t state = said->attempts > 0 ? said->suspect : said->state;
+    if (voice->is_mute || items.count == 0 || (state != STATE_WARNING && state != STATE_CRITICAL))
+        return;
+    table->tallies[check].items = items;
+    table->tallies[check].item_state = state;
+    soil(table, check);
 }
 
 void census_mute(struct census_table *table, struct voice *voice, bool is_mute)
@@ -138,6 +153,8 @@ bool census_take(struct census_table *table, struct census_change *change)
     tally->is_dirty = false;
     *change = (struct census_change){.check = check,
                                      .watchers = limited(tally->watchers),
+                                     .items = tally->items,
+                                     .item_state = tally->item_state,
                                      .urgent = limited(tally->urgent),
                                      .silent = limited(tally->silent),
                                      .unconfirmed = limited(tally->unconfirmed)};

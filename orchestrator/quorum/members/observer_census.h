@@ -28,6 +28,8 @@ struct tally { /* as struct census of the core, without its limits */
     uint32_t watchers, urgent, silent, unconfirmed;
     uint32_t votes[3], newest[3], answers[3];
     uint32_t failing[3], percent_sum;
+    struct item_set items; /* See struct census_change. */
+    uint8_t item_state;
     bool is_dirty; /* it changed and was not taken */
 };
 
@@ -47,6 +49,11 @@ void census_close(struct census_table *table);
 /* A voice says this about a check. False: no such check, or no memory. */
 bool census_describe(struct census_table *table, struct voice *voice, uint32_t check,
                      struct said said);
+
+/* Adds the failing items to the opinion that a voice has just described. As among controllers, the
+ * last report stands for all. */
+void census_note_items(struct census_table *table, const struct voice *voice, uint32_t check,
+                       struct item_set items);
 
 /* It can see again, or cannot any more. */
 void census_mute(struct census_table *table, struct voice *voice, bool is_mute);

@@ -4,6 +4,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/core/verdicts/observer_census.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/proto/envelope.h"
@@ -178,8 +179,9 @@ static bool is_told(const struct core *core, const struct census_change *c)
             return false;
     if (core->rules >= RULES_HEALTH && told->urgent != c->urgent)
         return false;
-    return told->watchers == c->watchers && told->silent == c->silent &&
-           told->failing_percent == c->failing_percent && told->unconfirmed == c->unconfirmed;
+    return !observer_census_has_other_items(core, c) && told->watchers == c->watchers &&
+           told->silent == c->silent && told->failing_percent == c->failing_percent &&
+           told->unconfirmed == c->unconfirmed;
 }
 
 static void propose(struct observers *o);
@@ -215,6 +217,9 @@ static void batch_fill(struct observers *o, struct batch *batch)
         ephor__census_check__init(to);
         to->check = c->check;
         to->urgent = c->urgent;
+        to->item_bits = c->items.bits;
+        to->item_count = c->items.count;
+        to->item_state = c->item_state;
         to->watchers = c->watchers;
         to->silent = c->silent;
         to->unconfirmed = c->unconfirmed;
@@ -267,8 +272,14 @@ static void gather(struct observers *o)
 
 static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__OpinionChange *c)
 {
+    const struct core *core = o->quorum->machine.core;
+    if (c->check >= o->table.check_count || (unsigned)c->state > STATE_UNKNOWN ||
+        (unsigned)c->suspect > STATE_UNKNOWN || c->failing_percent > 100)
+        return false;
+    bool is_known =
+        !c->provisional || check_accepts_provisional(core, core_check(core, (int32_t)c->check));
     struct said said = {.looks = true,
-                        .is_known = true,
+                        .is_known = is_known,
                         .is_urgent = c->urgent,
                         .state = (uint8_t)c->state,
                         .suspect = (uint8_t)c->suspect,
@@ -276,8 +287,11 @@ static bool take_opinion(struct observers *o, struct watcher *w, const Ephor__Op
                         .failing_percent = (uint8_t)c->failing_percent,
                         .attempts =
                             (uint8_t)(c->attempts < ATTEMPTS_MAX ? c->attempts : ATTEMPTS_MAX)};
-    return (unsigned)c->state <= STATE_UNKNOWN && (unsigned)c->suspect <= STATE_UNKNOWN &&
-           c->failing_percent <= 100 && census_describe(&o->table, &w->voice, c->check, said);
+    if (!census_describe(&o->table, &w->voice, c->check, said))
+        return false;
+    census_note_items(&o->table, &w->voice, c->check,
+                      (struct item_set){.bits = c->item_bits, .count = c->item_count});
+    return true;
 }
 
 static void take_connectivity(struct observers *o, struct watcher *w, const Ephor__Report *report)

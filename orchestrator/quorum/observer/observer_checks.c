@@ -166,6 +166,9 @@ static void take_change(struct observer_check *look, const Ephor__OpinionChange 
     forget(look);
     look->is_known = true;
     look->is_urgent = change->urgent;
+    look->is_provisional = change->provisional;
+    look->item_bits = change->item_bits;
+    look->item_count = change->item_count;
     look->state = (uint8_t)change->state;
     look->suspect = (uint8_t)change->suspect;
     look->attempts = (uint8_t)(change->attempts < ATTEMPTS_MAX ? change->attempts : ATTEMPTS_MAX);
@@ -245,6 +248,9 @@ void observer_checks_report(const struct observer_checks *looks, Ephor__Report *
         to->check = (uint32_t)i;
         to->state = (Ephor__State)look->state;
         to->urgent = look->is_urgent;
+        to->provisional = look->is_provisional;
+        to->item_bits = look->item_bits;
+        to->item_count = look->item_count;
         to->suspect = (Ephor__State)look->suspect;
         to->attempts = look->attempts;
         to->cause = (Ephor__Cause)look->cause;

@@ -17,7 +17,10 @@ struct observer_check {           /* at one check */
     bool is_known;                /* there is an opinion */
     uint8_t state, suspect, attempts, cause;
     uint8_t failing, failing_percent;
-    char *text; /* of what is not OK; NULL: none */
+    bool is_provisional; /* See struct opinion_change. */
+    uint32_t item_count;
+    uint64_t item_bits; /* See struct item_set. */
+    char *text;         /* of what is not OK; NULL: none */
 };
 
 struct observer_checks {
