@@ -376,16 +376,10 @@ void diagnose_member(const struct core *core, int32_t i, struct diagnosis *diagn
 
 typedef int64_t fallen_fn(const struct core *core, int32_t i); /* since when; NEVER_MS: it is not */
 
-static int64_t node_fallen_ms(const struct core *core, int32_t i)
-{
-    const struct node *node = core_node(core, i);
-    return node->verdict == STATE_CRITICAL ? node->since_ms : NEVER_MS;
-}
-
 static int64_t service_fallen_ms(const struct core *core, int32_t i)
 {
     const struct service *s = core_service(core, i);
-    return s->verdict == STATE_CRITICAL ? s->state_since_ms : NEVER_MS;
+    return health_of_service(core, i).serving == SERVING_NO ? s->state_since_ms : NEVER_MS;
 }
 
 static bool is_many(uint32_t fallen, int32_t count)
@@ -455,8 +449,8 @@ void diagnose_all(const struct core *core, struct diagnosis *diagnosis)
     struct concern concern = {.check = NONE, .node = NONE};
     int32_t nodes = core_node_count(core), services = core_service_count(core);
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    uint32_t fallen_nodes =
-        is_many(core->critical_nodes, nodes) ? most_at_once(core, nodes, node_fallen_ms) : 0;
+    bool may_be_many = core->rules >= RULES_HEALTH || is_many(core->critical_nodes, nodes);
+    uint32_t fallen_nodes = may_be_many ? most_at_once(core, nodes, outage_failed_ms) : 0;
     uint32_t fallen_services =
         are_few_critical(core) ? 0 : most_at_once(core, services, service_fallen_ms);
     bool are_nodes = is_many(fallen_nodes, nodes);

@@ -17,6 +17,15 @@ static bool is_down(const struct core *core, int32_t i)
            (health.check != NONE && !diagnose_is_measured(core, health.check));
 }
 
+int64_t outage_failed_ms(const struct core *core, int32_t i)
+{
+    const struct node *node = core_node(core, i);
+    if (node->verdict == STATE_CRITICAL)
+        return node->since_ms;
+    int32_t check = node->is_silent ? health_of_node(core, i).check : NONE;
+    return check == NONE ? NEVER_MS : core_check(core, check)->since_ms;
+}
+
 /* A snapshot does not say when the node went down, but when its checks failed. */
 static int64_t guess_down_ms(const struct core *core, int32_t node)
 {

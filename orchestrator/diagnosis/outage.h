@@ -19,4 +19,8 @@ void outage_track(struct core *core, int32_t node, struct effects *effects);
 void outage_list_rechecks(const struct core *core, void (*found)(void *data, int32_t check),
                           void *data);
 
+/* Returns since when the node's own checks show that it does not serve, or NEVER_MS. Unlike
+ * down_ms, this is the same on all controllers. Silence counts from RULES_HEALTH on. */
+int64_t outage_failed_ms(const struct core *core, int32_t node);
+
 #endif

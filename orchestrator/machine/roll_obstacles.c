@@ -22,6 +22,17 @@ static bool is_bad(uint8_t state)
     return state == STATE_CRITICAL || state == STATE_UNKNOWN;
 }
 
+static bool member_works(const struct core *core, int32_t member)
+{
+    return health_serves(health_of_member(core, member));
+}
+
+static bool has_gone_down(const struct core *core, int32_t service, int64_t since_ms)
+{
+    return core_service(core, service)->state_since_ms >= since_ms &&
+           health_of_service(core, service).serving == SERVING_NO;
+}
+
 static bool is_unreachable(const struct node *node, char why[LINE_SIZE])
 {
     return (node->reach != REACH_UP || node->boot == 0) &&
@@ -197,7 +208,7 @@ static bool is_moving(const struct core *core, int32_t member, char why[LINE_SIZ
 static bool is_reliable(const struct core *core, int32_t member, char reason[TEXT_SIZE])
 {
     const struct member *m = core_member(core, member);
-    if (roll_member_serves(core, member) && !is_bad(m->verdict) &&
+    if (roll_member_serves(core, member) && member_works(core, member) &&
         !core_node(core, m->node)->in_maintenance)
         return true;
     if (!core_is_fit(core, member, reason) || !core_is_ready(core, member, reason))
@@ -261,7 +272,7 @@ static bool may_recover(const struct roll_view *view, int32_t member)
     const struct core *core = view->core;
     const struct service *s = service_of(core, member);
     return core->rules >= RULES_SAFE_MAINTENANCE && s->active != NONE &&
-           !is_bad(core_member(core, s->active)->verdict) &&
+           member_works(core, s->active) &&
            (standbys_needed(core, member) > 0 || view->at_ms < s->since_ms + ANNOUNCED_MS);
 }
 
@@ -288,8 +299,8 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
                                 service_name(s), entry->name,
                                 s->active == NONE ? "it has no active member"
                                                   : verdict_explain_member(core, s->active, text));
-        if (s->verdict == STATE_CRITICAL && s->state_since_ms >= entry->began_ms &&
-            !entry->has_run && may_recover(view, m))
+        if (has_gone_down(core, service, entry->began_ms) && !entry->has_run &&
+            may_recover(view, m))
             return roll_because(why, "%s has become critical during the drain of %s",
                                 service_name(s), entry->name);
     }
@@ -304,10 +315,10 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
     {
         const struct member *member = core_member(core, m);
         const struct service *s = service_of(core, m);
-        bool could_serve = s->active != m && (s->run == RUN_ACTIVE || !is_bad(member->verdict));
+        bool could_serve = s->active != m && (s->run == RUN_ACTIVE || member_works(core, m));
         if (entry->owns_maintenance && could_serve && !may_recover(view, m) &&
-            s->phase == PHASE_STEADY && s->verdict == STATE_CRITICAL &&
-            s->state_since_ms >= entry->began_ms && !roll_member_is_essential(core, m) &&
+            s->phase == PHASE_STEADY && has_gone_down(core, member->service, entry->began_ms) &&
+            !roll_member_is_essential(core, m) &&
             (s->is_spread || fit_best(core, member->service, s->active) == NONE))
             return roll_because(why, "%s is down, and only %s can take it over", service_name(s),
                                 entry->name);
@@ -348,7 +359,7 @@ static bool is_member_down(const struct core *core, int32_t member, char why[LIN
 {
     const struct member *m = core_member(core, member);
     char text[TEXT_SIZE];
-    return should_run(core, member) && is_bad(m->verdict) &&
+    return should_run(core, member) && !member_works(core, member) &&
            roll_because(why, "%s on %s is %s, because %s", service_name(service_of(core, member)),
                         core_node(core, m->node)->name, state_name((enum state)m->verdict),
                         verdict_explain_member(core, member, text));
@@ -367,7 +378,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
     {
         const struct member *member = core_member(core, m);
         const char *unready = core_member_more(core, member)->unready;
-        if (is_kept && is_bad(member->verdict) && member->since_ms < entry->began_ms)
+        if (is_kept && !member_works(core, m) && member->since_ms < entry->began_ms)
             continue;
         if (is_member_down(core, m, why) ||
             (should_run(core, m) && has_failed_check(core, member->checks, entry->began_ms, why)))
@@ -390,7 +401,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
 static bool has_failed(const struct core *core, int32_t node, char why[LINE_SIZE])
 {
     const struct node *n = core_node(core, node);
-    if (n->verdict == STATE_CRITICAL)
+    if (n->verdict == STATE_CRITICAL || n->is_silent) /* Earlier rules know no silence. */
         return roll_because(why, "%s is down", n->name);
     ROLL_EACH_MEMBER(m, core, node)
     {

@@ -1,6 +1,8 @@
 /* Whether nodes, members and services serve, and what rules 21 and 31 conclude from it. */
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/diagnosis/outage.h"
+#include "orchestrator/machine/discovery/discovery.h"
+#include "orchestrator/status/api/balancer_state.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
@@ -105,6 +107,31 @@ TEST(a_member_on_a_silent_node_serves_while_a_check_passes)
     bench_say(&b, 1, N1, STATE_UNKNOWN);
     ck_assert_int_eq(health_of_service(b.core, 0).serving, SERVING_NO);
     ck_assert_int_eq(health_of_service(b.core, 0).check, N1_PING);
+}
+
+TEST(balancers_and_sources_keep_a_member_while_it_serves)
+{
+    char why[LINE_SIZE];
+    bench_ask(&b, VERB_PAUSE, "", "");
+    report((struct opinion_change){.check = N1, .state = STATE_WARNING, .is_urgent = true});
+    lose(N1_PING);
+    bench_reach(&b, "n1", false);
+    ck_assert(balancer_is_up(b.core, N1));
+    ck_assert_int_eq(balancer_state_of_service(b.core, "web", why), BALANCER_UP);
+    ck_assert_int_eq(discovery_failing_ms(b.core, N1), 0);
+    core_check(b.core, N1)->failover = false;
+    lose(N1);
+    ck_assert(!balancer_is_up(b.core, N1));
+    ck_assert_int_eq(balancer_state_of_member(b.core, "web", "n1", why), BALANCER_DOWN);
+    ck_assert_str_eq(why, "critical: its node is down");
+    ck_assert_int_gt(discovery_failing_ms(b.core, N1), 0);
+}
+
+TEST(a_source_may_drop_a_silent_host, .rows = 2)
+{
+    b.core->rules = _i == 0 ? RULES_HEALTH : RULES_HEALTH - 1;
+    lose(SWITCH_PING);
+    ck_assert_int_eq(discovery_failing_ms(b.core, SWITCH), _i == 0 ? b.core->at_ms : 0);
 }
 
 static const struct {

@@ -96,6 +96,44 @@ TEST(news_and_its_acknowledgement_survive_a_snapshot)
     }
 }
 
+static int64_t read_down_since_ms(void)
+{
+    struct view view;
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    int64_t since_ms = 0;
+    for (uint32_t i = 0; i < view.problem_count; i++)
+        if (view.problems[i].is_dead_node)
+            since_ms = view.problems[i].since_wall_ms;
+    ck_assert_int_ne(since_ms, 0);
+    view_close(&view);
+    return since_ms;
+}
+
+static void lose_node(void)
+{
+    play_reach(&play, "n1", false, "timed out");
+    report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_SILENT);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_SILENT);
+}
+
+TEST(a_dead_node_keeps_its_date_when_opinions_are_forgotten, .rows = 3)
+{
+    Ephor__Connectivity sight = EPHOR__CONNECTIVITY__INIT;
+    core_check(played_core(), PING_OF_N1)->failover = _i == 1;
+    lose_node();
+    int64_t since_ms = read_down_since_ms();
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "] n1 is down");
+    if (_i == 2)
+        restore_from_snapshot();
+    sight.controller = 1;
+    sight.sees = true;
+    play_fact(&play, FACT_OF(CONNECTIVITY, connectivity, &sight));
+    ck_assert(!core_check(played_core(), PING_OF_N1)->is_known);
+    lose_node();
+    ck_assert_int_lt(llabs(read_down_since_ms() - since_ms), 1000);
+}
+
 TEST(a_switch_with_a_failed_port_ceases_to_answer)
 {
     observe("a");

@@ -445,6 +445,19 @@ static void look_at_nodes(void)
     bench_wait(&b, 0);
 }
 
+TEST(many_fall_silent_at_once, .rows = 2)
+{
+    b.core->rules = _i == 0 ? RULES_HEALTH : RULES_HEALTH - 1;
+    for (int32_t i = 4; i < CHECKS; i++)
+        core_check(b.core, i)->failover = false;
+    look_at_nodes();
+    all_lose(0);
+    all_lose(1);
+    all_lose(2);
+    diagnose_all(b.core, &d);
+    ck_assert_int_eq(d.kind, _i == 0 ? DIAGNOSIS_MANY : DIAGNOSIS_NONE);
+}
+
 TEST(many_at_once)
 {
     look_at_nodes();

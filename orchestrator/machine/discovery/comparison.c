@@ -96,7 +96,8 @@ static void compare_lists(struct comparison *c, const Ephor__SourceAnswer *answe
 }
 
 /* The nodes of a wave fail one by one. In a large policy they are removed together, unless a
- * service seems to be down because of them. */
+ * service seems to be down because of them. health_of_service would give the same answer, but
+ * reads all members each time. */
 static bool can_wait(const struct core *core, int32_t node, int64_t at_ms)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;

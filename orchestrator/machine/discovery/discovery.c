@@ -3,6 +3,8 @@
 #include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/selector.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/diagnosis/outage.h"
 #include "orchestrator/machine/discovery/blanks.h"
 #include "orchestrator/machine/machine.h"
 
@@ -60,23 +62,24 @@ const Ephor__AbsentNode *discovery_absence(const struct machine *machine, int32_
     return found == NULL ? NULL : *found;
 }
 
-/* A machine often outlives its service, so it need not be down itself. */
+/* A machine often outlives its service, so it need not be down itself. A member
+ * that serves outweighs the silence of its node. */
 int64_t discovery_failing_ms(const struct core *core, int32_t node)
 {
     const struct node *own = core_node(core, node);
-    int64_t since_ms = 0;
+    int64_t node_ms = outage_failed_ms(core, node), since_ms = 0;
     if (own->verdict == STATE_CRITICAL)
-        return own->since_ms;
+        return node_ms;
     for (int32_t i = own->members; i != NONE; i = core_member(core, i)->next_on_node) {
         const struct member *member = core_member(core, i);
         const struct service *s = core_service(core, member->service);
         if (s->run == RUN_ACTIVE && s->active != i)
             continue; /* It is meant to be stopped there. */
-        if (member->verdict != STATE_CRITICAL)
+        if (health_of_member(core, i).serving != SERVING_NO)
             return 0;
         since_ms = member->since_ms > since_ms ? member->since_ms : since_ms;
     }
-    return since_ms;
+    return node_ms != NEVER_MS ? node_ms : since_ms;
 }
 
 static bool is_in_use(const struct core *core, int32_t node)

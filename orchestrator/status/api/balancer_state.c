@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/verdicts/health.h"
 
 /* Writes what is missing. */
 static int32_t find_service(const struct core *core, const char *name, char why[LINE_SIZE])
@@ -25,8 +26,7 @@ static bool is_alone(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (i != member && core_is_active(core, i) &&
-            core_member(core, i)->verdict <= STATE_WARNING)
+        if (i != member && core_is_active(core, i) && health_serves(health_of_member(core, i)))
             return false;
     return true;
 }
@@ -51,7 +51,7 @@ static enum balancer_state judge_active(const struct core *core, int32_t member,
 bool balancer_is_up(const struct core *core, int32_t member)
 {
     char why[LINE_SIZE];
-    return core_member(core, member)->verdict <= STATE_WARNING && core_is_active(core, member) &&
+    return health_serves(health_of_member(core, member)) && core_is_active(core, member) &&
            judge_active(core, member, why) == BALANCER_UP;
 }
 
@@ -76,9 +76,12 @@ enum balancer_state balancer_state_of_member(const struct core *core, const char
         report_maintenance(core_node(core, place), why);
         return BALANCER_MAINTENANCE;
     }
-    if (m->verdict > STATE_WARNING) {
-        text_format(why, LINE_SIZE, "%s: %s", state_name((enum state)m->verdict),
-                    core_member_text(core, member, text));
+    struct health health = health_of_member(core, member);
+    if (!health_serves(health)) {
+        enum state state = health_state(health, (enum state)m->verdict);
+        text_format(why, LINE_SIZE, "%s: %s", state_name(state),
+                    state == m->verdict ? core_member_text(core, member, text)
+                                        : "its node is down");
         return BALANCER_DOWN;
     }
     if (is_active)
@@ -111,7 +114,7 @@ enum balancer_state balancer_state_of_service(const struct core *core, const cha
     if (i == NONE)
         return BALANCER_UNKNOWN;
     const struct service *s = core_service(core, i);
-    if (s->verdict <= STATE_WARNING)
+    if (health_serves(health_of_service(core, i)))
         return BALANCER_UP;
     text_format(why, LINE_SIZE, "%s%s", state_name((enum state)s->verdict),
                 s->active == NONE && !s->is_spread ? ": it has no active member" : "");

@@ -2,6 +2,7 @@
  * list after an error and believe an empty one, so all that is not known is an error. */
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/api/balancer_state.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/fleet/discovered.h"
@@ -152,7 +153,7 @@ static int examine_pool(const struct view *view, struct pool *pool, struct errbu
             !write_endpoint(view, pool, m->node, endpoint))
             return err_set(e, ERR_INVALID, "%s needs an address and a port: write service=%s:PORT",
                            view_node_name(view, m->node), service_name(s));
-        is_known &= m->verdict != STATE_UNKNOWN;
+        is_known &= health_of_member(view->core, i).serving != SERVING_UNMEASURED;
         if (m->capacity > pool->capacity_max)
             pool->capacity_max = m->capacity;
     }

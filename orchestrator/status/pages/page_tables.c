@@ -3,6 +3,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/page_pieces.h"
 
@@ -64,7 +65,7 @@ static void put_standby(struct page *p, int32_t service)
         put_dim(p, "not known without a leader");
     } else if (s->is_spread) {
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-            working += core_member(core, i)->verdict <= STATE_WARNING;
+            working += health_serves(health_of_member(core, i));
         put(p, "%d of %d members work", working, s->member_count);
     } else if (s->member_count < 2) {
         put_dim(p, "has only one member");

@@ -165,10 +165,14 @@ int64_t finding_since_ms(const struct view *view, const struct finding *f)
         return f->down_ms;
     if (f->check != NONE && core_check_more(core, core_check(core, f->check))->partial.is_raised)
         return core_check_more(core, core_check(core, f->check))->partial.since_ms;
+    int64_t check_ms = f->check == NONE ? NEVER_MS : core_check(core, f->check)->since_ms;
+    if (f->kind == FINDING_NODE && view_is_down(core, f->about.node)) {
+        /* The verdict of a check gets a new date when all controllers restart. */
+        int64_t down_ms = core_node(core, f->about.node)->outage.down_ms;
+        return down_ms < check_ms ? down_ms : check_ms;
+    }
     if (f->check != NONE)
-        return core_check(core, f->check)->since_ms;
-    if (f->kind == FINDING_NODE && view_is_down(core, f->about.node))
-        return core_node(core, f->about.node)->outage.down_ms;
+        return check_ms;
     if (f->kind == FINDING_REACH && core_node(core, f->about.node)->reach == REACH_DOWN)
         return core_node(core, f->about.node)->reach_since_ms;
     bool is_undated =
