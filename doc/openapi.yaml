@@ -586,7 +586,7 @@ components:
       type: object
       required: [error]
       properties:
-        error: {type: object, required: [code, message], properties: {code: {type: string, description: 'Stable, for programs'}, message: {type: string, description: For people; may change}}}
+        error: {type: object, required: [code, message], properties: {code: {type: string, description: 'Stable, for programs'}, message: {type: string, description: For people; may change}, restart: {type: string, description: The setting that needs a restart; only if a trial of a configuration is refused for that}}}
     Accepted:
       type: object
       required: [accepted, message, index]
@@ -684,6 +684,7 @@ components:
         reachable: {type: [boolean, 'null']}
         logins: {type: array, description: 'SSH logins of the controllers that have tried', items: {type: object, required: [controller, error], properties: {controller: {type: string}, error: {type: [string, 'null']}}}}
         channel: {type: string}
+        channel_note: {type: string, description: The part of channel that warns about an open channel; may be empty}
         lease_program: {enum: [ephor-node, shell, null], description: 'What this controller has started there to hold addresses; null without a lease channel'}
         rtt_us: {type: integer}
         fence: {type: string}

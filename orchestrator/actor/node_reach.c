@@ -46,25 +46,36 @@ static void format_advice(const struct actor_node *node, char text[TEXT_SIZE])
                     unheard->name, unheard->promises.port);
 }
 
+/* Returns false if there is nothing to warn about. */
+static bool format_note(struct actor_node *node, char note[2 * TEXT_SIZE])
+{
+    char advice[TEXT_SIZE];
+    bool is_unguarded = node->guard == EPHOR__GUARD__GUARD_NONE;
+    format_advice(node, advice);
+    text_format(note, 2 * (size_t)TEXT_SIZE, "%s%s%s%s",
+                is_unguarded ? "addresses are not guarded: " : "", node->guard_text,
+                is_unguarded && advice[0] != '\0' ? "; " : "", advice);
+    return note[0] != '\0';
+}
+
 void node_send_status(struct actor_node *node)
 {
     Ephor__NodeChannel state = EPHOR__NODE_CHANNEL__INIT;
-    char text[2 * TEXT_SIZE] = "connecting", advice[TEXT_SIZE];
+    char text[2 * TEXT_SIZE] = "connecting", note[2 * TEXT_SIZE] = "";
     const char *transport = node->is_local ? "local" : "ssh";
-    format_advice(node, advice);
     if (node->told == REACH_TOLD_DOWN)
         text_copy(text, sizeof(text), node->reported_text);
     else if (node->claimed[0] != '\0')
         text_copy(text, sizeof(text), node->claimed);
     else if (node->phase == NODE_OPEN || node->phase == NODE_ASKING)
-        text_format(text, sizeof(text), "%s%s%s%s%s", transport,
-                    node->guard == EPHOR__GUARD__GUARD_NONE ? "; addresses are not guarded: " : "",
-                    node->guard_text, advice[0] != '\0' ? "; " : "", advice);
+        text_format(text, sizeof(text), "%s%s%s", transport, format_note(node, note) ? "; " : "",
+                    note);
     else if (node->phase == NODE_WARM)
         text_copy(text, sizeof(text), "standing by");
     state.node = node->name;
     state.up = node->phase >= NODE_WARM && node->told != REACH_TOLD_DOWN;
     state.text = text;
+    state.note = note[0] == '\0' ? note : text + strlen(transport) + strlen("; ");
     if (state.up && !node->is_watched)
         state.lease_program = (char *)(uintptr_t)(node->has_program ? "ephor-node" : "shell");
     state.rtt_us = node->rtt_us;

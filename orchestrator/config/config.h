@@ -145,8 +145,8 @@ int conf_load_flags(const char *path, unsigned flags, struct conf **conf,
 /* The usual directory of included files, next to the main file. */
 #define CONF_PARTS_DIR "conf.d"
 
-/* This follows the name of a setting in the refusal of a trial. ephorctl recognizes it, also from
- * earlier versions. */
+/* This follows the name of a setting in the refusal of a trial. Releases up to 0.3.0 depend on
+ * these words. */
 #define CONF_NEEDS_RESTART " changed: ephord has to be restarted"
 
 struct conf_part {

@@ -198,21 +198,21 @@ int ctl_fetch(const struct ctl *ctl, const char *path, struct buf *bytes)
     return make_path(ctl, path, whole) ? fetch(ctl, whole, NULL, bytes) : CTL_USAGE;
 }
 
-uint32_t ctl_try(const struct ctl *ctl, const char *path, json_t *body, char *message, size_t size)
+uint32_t ctl_try(const struct ctl *ctl, const char *path, json_t *body, json_t **refusal)
 {
     struct api_answer answer;
     struct errbuf e = {.text = ""};
     json_error_t error;
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    message[0] = '\0';
+    *refusal = NULL;
     if (text == NULL || api_call_server(&ctl->server, path, text, CALL_MS, &answer, &e) != ERR_OK) {
         free(text);
         return 0;
     }
     free(text);
     json_t *read = ctl_read(buf_string(&answer.body), answer.body.size, &error);
-    text_copy(message, size, json_text(json_object_get(read, "error"), "message"));
+    *refusal = json_incref(json_object_get(read, "error"));
     json_decref(read);
     api_answer_close(&answer);
     return answer.status;

@@ -148,8 +148,9 @@ int ctl_send(const struct ctl *ctl, const char *path, json_t *body, json_t **jso
 /* GET bytes, which are the caller's to close; consistently if that is wanted. */
 int ctl_fetch(const struct ctl *ctl, const char *path, struct buf *bytes);
 
-/* POST an object (taken) and print nothing: the HTTP status (0: none), and why not. */
-uint32_t ctl_try(const struct ctl *ctl, const char *path, json_t *body, char *message, size_t size);
+/* POST an object (taken) and print nothing: the HTTP status (0: none). The caller releases
+ * `refusal`, which is the error object of the answer, or NULL. */
+uint32_t ctl_try(const struct ctl *ctl, const char *path, json_t *body, json_t **refusal);
 
 /* Add when it ends by itself to a body: as was asked for, or after so long. */
 enum { SPAN_FOREVER = -1 };

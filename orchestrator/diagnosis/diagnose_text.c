@@ -182,6 +182,8 @@ static void next_for_limit(const struct check_more *more, const char *where,
                            char next[DIAGNOSIS_SIZE])
 {
     static const char *const steps[RESOURCE_COUNT] = {
+        [RESOURCE_DISK] =
+            N_("free some space: 'df -h' and 'df -i' show which file system needs it"),
         [RESOURCE_MEMORY] = N_("find what uses the memory: 'ps -eo rss,args --sort=-rss | head'"),
         [RESOURCE_LOAD] = N_("find what causes the load: 'top', 'vmstat 1'"),
         [RESOURCE_PROCESSES] = N_(
@@ -192,11 +194,11 @@ static void next_for_limit(const struct check_more *more, const char *where,
     enum resource resource = resource_of(more);
     char path[TEXT_SIZE];
     text_format(path, sizeof(path), "%.*s", (int)more->offender_size, more->text);
-    if (resource == RESOURCE_DISK)
+    if (resource == RESOURCE_DISK && path[0] != '\0')
         diagnose_add(next,
                      "on %s, free some space: 'df -h', 'df -i' and 'du -xh %s | sort -h' show what "
                      "uses it",
-                     where, path[0] == '\0' ? _("MOUNT_POINT") : path);
+                     where, path);
     else if (steps[resource] != NULL)
         diagnose_add(next, "on %s, %s", where, _(steps[resource]));
 }

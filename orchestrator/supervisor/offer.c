@@ -137,6 +137,18 @@ void offer_refuse(struct supervisor *s, const Ephor__PolicyApply *apply, const c
     answer(s, &reply);
 }
 
+void offer_require_restart(struct supervisor *s, const Ephor__PolicyApply *apply,
+                           const char *setting)
+{
+    Ephor__PolicyReply reply = EPHOR__POLICY_REPLY__INIT;
+    char text[ERR_TEXT_SIZE];
+    text_format(text, sizeof(text), "%s" CONF_NEEDS_RESTART, setting);
+    reply.text = text;
+    reply.restart = (char *)(uintptr_t)setting;
+    reply.sequence = apply->sequence;
+    answer(s, &reply);
+}
+
 void offer_on_reply(struct supervisor *s, const Ephor__PolicyReply *reply)
 {
     answer(s, reply);

@@ -178,14 +178,11 @@ static void try_file(struct supervisor *s, const struct conf *fresh,
                      const Ephor__PolicyApply *apply)
 {
     const char *key = needs_restart(s, fresh);
-    char text[ERR_TEXT_SIZE];
     s->trial_sequence = apply->sequence;
-    if (key == NULL) {
+    if (key == NULL)
         offer_send(s, fresh, true, apply);
-        return;
-    }
-    text_format(text, sizeof(text), "%s" CONF_NEEDS_RESTART, key);
-    offer_refuse(s, apply, text);
+    else
+        offer_require_restart(s, apply, key);
 }
 
 /* What is applied is what the operator was shown. */

@@ -179,6 +179,8 @@ void offer_digest(const struct conf *conf, char digest[DIGEST_SIZE]);
 void offer_send(struct supervisor *supervisor, const struct conf *conf, bool asked,
                 const Ephor__PolicyApply *apply);
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text);
+void offer_require_restart(struct supervisor *supervisor, const Ephor__PolicyApply *apply,
+                           const char *setting);
 void offer_on_reply(struct supervisor *supervisor, const Ephor__PolicyReply *reply);
 void offer_compare(struct supervisor *supervisor);       /* regularly: was the file edited since? */
 void offer_on_new_policy(struct supervisor *supervisor); /* The file may contain it already. */

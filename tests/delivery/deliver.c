@@ -103,6 +103,7 @@ static void fill_notice(char **args, struct notice *notice, struct notice_item *
         items[i] = (struct notice_item){.state = kind == NOTICE_RECOVERY ? STATE_OK
                                                  : i == 0                ? STATE_CRITICAL
                                                                          : STATE_WARNING,
+                                        .is_predicate = kind == NOTICE_RECOVERY,
                                         .since_wall_ms = notice->wall_ms - 240000};
         text_format(items[i].object, sizeof(items[i].object), "web%u on n1", i + 1);
         text_copy(items[i].text, sizeof(items[i].text),

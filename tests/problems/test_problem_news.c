@@ -134,6 +134,18 @@ TEST(a_dead_node_keeps_its_date_when_opinions_are_forgotten, .rows = 3)
     ck_assert_int_lt(llabs(read_down_since_ms() - since_ms), 1000);
 }
 
+TEST(a_recovery_quotes_the_problem)
+{
+    lose_node();
+    pass_seconds(NOTIFIED_S);
+    play_reach(&play, "n1", true, "");
+    play_opinion(&play, PING_OF_N1, STATE_OK, "fine");
+    play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+    pass_seconds(ESCALATION_S);
+    ASSERT_CONTAINS(pager.title, "] n1 is ok again");
+    ASSERT_CONTAINS(pager.details, "the problem was \"n1 is down (");
+}
+
 TEST(a_switch_with_a_failed_port_ceases_to_answer)
 {
     observe("a");
@@ -150,7 +162,7 @@ TEST(an_outage_after_a_critical_finding_is_news, .rows = 8)
     bool decides = core_check(played_core(), WEB_ON_N1)->failover = (_i & 4) != 0;
     report_expiry(WEB_ON_N1);
     pass_seconds(NOTIFIED_S);
-    ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http warns on n1: the certificate");
+    ASSERT_CONTAINS(pager.title, "[CRITICAL] web: http on n1: the certificate");
     if ((_i & 1) != 0)
         confirm_link(&pager);
     report_failure(WEB_ON_N1,

@@ -47,6 +47,12 @@ void logins_on_result(struct supervisor *supervisor, const Ephor__LoginResult *r
     ck_abort_msg("no login test was started");
 }
 
+void offer_require_restart(struct supervisor *supervisor, const Ephor__PolicyApply *apply,
+                           const char *setting)
+{
+    offer_refuse(supervisor, apply, setting);
+}
+
 void offer_refuse(struct supervisor *supervisor, const Ephor__PolicyApply *apply, const char *text)
 {
     (void)supervisor, (void)apply, (void)text;

@@ -226,7 +226,8 @@ TEST(the_status_has_exactly_these_keys)
          "name state since phase mode active rule rule_name reason unconfirmed_stop diagnosis "
          "acknowledged downtime attention vips members"},
         {"nodes",
-         "name address state transport reachable channel lease_program rtt_us fence fence_text "
+         "name address state transport reachable channel channel_note lease_program rtt_us fence "
+         "fence_text "
          "fenceable "
          "maintenance maintenance_author "
          "maintenance_reason maintenance_until frozen logins diagnosis acknowledged downtime "

@@ -189,13 +189,30 @@ static bool compare_sides(const struct ctl *ctl, const struct sides *sides, json
 
 enum { TRIAL_PASSED = 200, TRIAL_REFUSED = 409 };
 
+/* Writes the setting that needs a restart, or "". Releases up to 0.3.0 name it only in words. */
+static void read_restart(const json_t *refusal, char setting[ERR_TEXT_SIZE])
+{
+    const char *message = json_text(refusal, "message");
+    text_copy(setting, ERR_TEXT_SIZE, json_text(refusal, "restart"));
+    const char *end = setting[0] == '\0' ? strstr(message, CONF_NEEDS_RESTART) : NULL;
+    if (end != NULL)
+        text_format(setting, ERR_TEXT_SIZE, "%.*s", (int)(end - message), message);
+}
+
 /* Asks ephord whether it would adopt its file now, which only operators may. Returns the HTTP
- * status. */
-static uint32_t try_file(const struct ctl *ctl, const struct sides *sides, char text[ERR_TEXT_SIZE])
+ * status. `setting` is that of read_restart, or NULL. */
+static uint32_t try_file(const struct ctl *ctl, const struct sides *sides, char text[ERR_TEXT_SIZE],
+                         char *setting)
 {
     json_t *body = make_body(ctl, sides);
     json_object_set_new(body, "trial", json_true());
-    return ctl_try(ctl, route_path(HANDLER_CONFIG_APPLY), body, text, ERR_TEXT_SIZE);
+    json_t *refusal;
+    uint32_t status = ctl_try(ctl, route_path(HANDLER_CONFIG_APPLY), body, &refusal);
+    text_copy(text, ERR_TEXT_SIZE, json_text(refusal, "message"));
+    if (setting != NULL)
+        read_restart(refusal, setting);
+    json_decref(refusal);
+    return status;
 }
 
 /* They follow the changes, which can be many, and never change the exit status. */
@@ -224,11 +241,9 @@ static json_t *analyse_failures(const struct ctl *ctl, const struct sides *sides
 static int print_diff(const struct ctl *ctl, const struct sides *sides)
 {
     char refusal[ERR_TEXT_SIZE] = "ephord reads another file", setting[ERR_TEXT_SIZE] = "";
-    uint32_t trial = sides->is_daemons ? try_file(ctl, sides, refusal) : 0;
-    const char *restart = trial == TRIAL_REFUSED ? strstr(refusal, CONF_NEEDS_RESTART) : NULL;
-    if (restart != NULL)
-        text_format(setting, sizeof(setting), "%.*s", (int)(restart - refusal), refusal);
-    if (ctl->wants_exit_code && trial != TRIAL_PASSED && restart == NULL) {
+    uint32_t trial = sides->is_daemons ? try_file(ctl, sides, refusal, setting) : 0;
+    bool needs_restart = setting[0] != '\0';
+    if (ctl->wants_exit_code && trial != TRIAL_PASSED && !needs_restart) {
         out_error("%s: %s",
                   trial == TRIAL_REFUSED ? "it would be rejected"
                                          : "cannot find out whether it needs a restart",
@@ -246,12 +261,12 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
                       json_object_get(sides->config, "number"), "digest", sides->digest,
                       "file_digest", sides->file_digest, "differs", differs, "changes", changes);
         json_object_set_new(json, "refusal", would_be_refused ? json_string(refusal) : json_null());
-        json_object_set_new(json, "restart", restart != NULL ? json_string(setting) : json_null());
+        json_object_set_new(json, "restart", needs_restart ? json_string(setting) : json_null());
         json_object_set(json, "failures", failures != NULL ? failures : json_null());
         json_object_set_new(json, "warnings", json_of_lines(&sides->report.warnings));
         out_json(json);
         json_decref(json);
-    } else if (restart != NULL) {
+    } else if (needs_restart) {
         out_line("%s: changed, and needs a restart: systemctl restart ephor", setting);
     } else if (!differs) {
         printf("%s contains the active policy\n", sides->path);
@@ -259,7 +274,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
     json_decref(failures);
     if (would_be_refused)
         out_error("it would be rejected: %s", refusal);
-    if (ctl->wants_exit_code && restart != NULL)
+    if (ctl->wants_exit_code && needs_restart)
         return DIFF_RESTART;
     return differs ? DIFF_DIFFERS : DIFF_SAME;
 }
@@ -314,7 +329,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     if (differs && !ctl->is_json)
         compare_sides(ctl, sides, NULL);
     print_warnings(ctl, sides);
-    uint32_t trial = differs ? try_file(ctl, sides, refusal) : 0;
+    uint32_t trial = differs ? try_file(ctl, sides, refusal, NULL) : 0;
     if (trial == TRIAL_REFUSED) {
         out_error("%s", refusal);
         return CTL_REFUSED;

@@ -117,13 +117,22 @@ static void describe_maintenance(const json_t *node, char note[CELL_SIZE])
                 reason);
 }
 
+/* Releases up to 0.3.0 only append the note to the channel. */
+static const char *find_channel_note(const json_t *node)
+{
+    if (json_object_get(node, "channel_note") != NULL)
+        return json_text(node, "channel_note");
+    const char *separator = strstr(json_text(node, "channel"), "; ");
+    return separator == NULL ? "" : separator + 2;
+}
+
 static void cell_node_note(struct cell *cell)
 {
-    const char *channel = json_text(cell->row, "channel"), *more = strstr(channel, "; ");
+    const char *channel = json_text(cell->row, "channel"), *note = find_channel_note(cell->row);
     if (json_flag(cell->row, "maintenance"))
         describe_maintenance(cell->row, cell->text);
-    else if (more != NULL)
-        cell->value = more + 2;
+    else if (note[0] != '\0')
+        cell->value = note;
     else if (!json_flag(cell->row, "reachable") && !is_seen_only(cell->row))
         cell->value = channel;
     else if (!cell->is_raw && !cell->is_wide &&

@@ -282,6 +282,7 @@ static void write_node(struct jsonw *w, const struct view *view, int32_t i)
                : channel == NULL                            ? "not known"
                : channel->text[0] == '\0' && channel->is_up ? "up"
                                                             : channel->text);
+    jsonw_text(w, "channel_note", channel == NULL ? "" : channel->text + channel->note_offset);
     if (channel == NULL || channel->lease_program[0] == '\0')
         jsonw_null(w, "lease_program");
     else

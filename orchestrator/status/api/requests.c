@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOOK_MS = 200, BACK_SIZE = 512 };
+enum { LOOK_MS = 200, BACK_SIZE = 512, ANSWER_MAX = 16384 };
 
 struct waiting {
     struct http_request *http; /* NULL: a free place */
@@ -54,6 +54,27 @@ static void fail(struct requests *q, struct waiting *w, uint32_t status, const c
     context_refuse(q->routes, http, w->handler, status, code, message);
 }
 
+static void refuse_policy(struct requests *q, struct waiting *w, const Ephor__PolicyReply *m)
+{
+    struct http_request *http = w->http;
+    struct buf body;
+    if (m->restart[0] == '\0') {
+        fail(q, w, 409, "refused", m->text);
+        return;
+    }
+    end_waiting(q, w);
+    buf_init(&body, ANSWER_MAX);
+    struct jsonw json = jsonw_begin(&body);
+    jsonw_object(&json, "error");
+    jsonw_text(&json, "code", "refused");
+    jsonw_text(&json, "message", m->text);
+    jsonw_text(&json, "restart", m->restart);
+    jsonw_object_end(&json);
+    jsonw_end(&json);
+    reply_send(&q->routes->counts, w->handler, http, 409, "application/json", false, &body);
+    buf_close(&body);
+}
+
 /* Back to the page that asked; to none elsewhere. */
 static void answer_form(struct requests *q, struct http_request *http, enum handler handler)
 {
@@ -75,7 +96,7 @@ static void answer(struct requests *q, struct waiting *w, const struct reply *re
         answer_form(q, http, w->handler);
         return;
     }
-    buf_init(&body, 16384);
+    buf_init(&body, ANSWER_MAX);
     struct jsonw json = jsonw_begin(&body);
     jsonw_bool(&json, "accepted", true);
     jsonw_text(&json, "message", reply->text);
@@ -294,7 +315,7 @@ void requests_policy_replied(struct requests *q, const Ephor__PolicyReply *m)
         if (w->http == NULL || w->sequence != m->sequence || m->sequence == 0)
             continue;
         if (!m->accepted) {
-            fail(q, w, 409, "refused", m->text);
+            refuse_policy(q, w, m);
             return;
         }
         w->index = m->index;

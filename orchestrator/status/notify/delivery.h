@@ -23,6 +23,7 @@ enum notice_kind {
 struct notice_item { /* a problem; state OK: it is over */
     char object[ID_SIZE];
     enum state state;
+    bool is_predicate; /* See struct problem; it also applies to `brief`. */
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];
     char brief[TEXT_SIZE];      /* It replaces the text in a title, unless it is "". */

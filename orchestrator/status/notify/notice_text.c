@@ -148,7 +148,7 @@ static void summarize(const struct notice *notice, size_t text_max, char text[SU
                     notice->controller);
     else if (notice->kind == NOTICE_RECOVERY && notice->item_count == 0)
         text_format(text, SUMMARY_SIZE, "all problems are solved");
-    else if (notice->kind == NOTICE_MOVE || text_starts_with(what, "is "))
+    else if (notice->kind == NOTICE_MOVE || first->is_predicate)
         text_format(text, SUMMARY_SIZE, "%s %s%s", object, what, more);
     else
         text_format(text, SUMMARY_SIZE, "%s: %s%s", object, what, more);

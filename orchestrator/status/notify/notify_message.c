@@ -97,7 +97,7 @@ static void add_consequences(const struct view *view, const struct problem *root
     count = name_consequences(view, root->finding, FINDING_NODE, names);
     if (count > 0)
         add_text(item, "; %u %s behind it", count, count == 1 ? "node is" : "nodes are");
-    if (root->is_dead_node && added[0] != '\0')
+    if (root->is_dead_node && item->is_predicate && added[0] != '\0')
         text_format(item->brief, sizeof(item->brief), "is down%s", added);
     if (count > 0)
         add_text(item, " (%s)", names);
@@ -116,8 +116,9 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
         add_text(item, "still %s", state_name(problem->state));
         return;
     }
-    if (root != row && row->finding->link != LINK_ALIKE && strstr(row->text, root->object) == NULL)
+    if (root != row && row->finding->link != LINK_ALIKE && !text_has_word(row->text, root->object))
         add_text(item, "caused by %s; ", root->object);
+    item->is_predicate = row->is_predicate && item->text[0] == '\0';
     add_text(item, "%s", row->text);
     if (root == row && row->finding != NULL)
         add_consequences(m->view, row, item);
@@ -142,6 +143,7 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
     if (problem->state != STATE_OK && problem->better_wall_ms != 0)
         item->since_wall_ms = problem->better_wall_ms;
     item->state = STATE_OK;
+    item->is_predicate = check == NULL;
     if (check != NULL)
         add_text(item, "%s ", check + 1);
     add_text(item, problem->state == STATE_OK ? "is ok again" : "is no longer critical");
@@ -151,9 +153,7 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
     if (problem->state != STATE_OK)
         add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
     text_copy(item->brief, sizeof(item->brief), item->text);
-    if (text_starts_with(told->text, "is "))
-        add_text(item, "; it was %s", told->text + strlen("is "));
-    else if (told->text[0] != '\0')
+    if (told->text[0] != '\0')
         add_text(item, "; the problem was \"%s\"", told->text);
 }
 
@@ -317,8 +317,11 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
     ephor__notified_details__init(to->item.details = &to->details);
     if (strcmp(name, problem->object) != 0)
         to->details.name = (char *)(uintptr_t)name;
-    if (i < NOTICE_ITEMS_MAX && row_of(m, problem) != NULL)
-        text_copy_words(to->text, sizeof(to->text), row_of(m, problem)->text);
+    const struct problem *row = i < NOTICE_ITEMS_MAX ? row_of(m, problem) : NULL;
+    if (row != NULL && row->is_predicate)
+        text_format_words(to->text, sizeof(to->text), "%s %s", row->object, row->text);
+    else if (row != NULL)
+        text_copy_words(to->text, sizeof(to->text), row->text);
     to->details.text = to->text;
     to->details.since_wall_ms = notify_state_since_ms(problem);
     to->details.consequence = problem->cause != NULL;

@@ -261,6 +261,8 @@ static void take_channel(struct feed *feed, const Ephor__NodeChannel *m)
     channel->is_up = m->up;
     channel->rtt_us = m->rtt_us;
     text_copy(channel->text, sizeof(channel->text), m->text);
+    size_t size = strlen(channel->text);
+    channel->note_offset = (uint16_t)(size - strnlen(m->note, size));
     text_copy(channel->lease_program, sizeof(channel->lease_program), m->lease_program);
     keep_holding(channel, m, holding);
 }

@@ -37,6 +37,7 @@ struct process_view {
 struct channel { /* of the actor to a node */
     char node[NAME_SIZE];
     bool is_up;
+    uint16_t note_offset;     /* The rest of the text warns about an open channel. */
     char text[2 * TEXT_SIZE]; /* as much as the actor says */
     char lease_program[16];   /* "ephor-node" or "shell"; "": there is no lease channel */
     int64_t rtt_us;

@@ -72,8 +72,7 @@ static void write_problem_headline(struct view *view)
 {
     char handled[TEXT_SIZE], worst[WORST_SIZE];
     const char *comma = write_handled(view, handled)[0] == '\0' ? "" : ", ";
-    bool is_sentence = text_starts_with(view->problems[0].text, C_("begins a problem", "is "));
-    text_format_words(worst, sizeof(worst), is_sentence ? "%s %s" : "%s: %s",
+    text_format_words(worst, sizeof(worst), view->problems[0].is_predicate ? "%s %s" : "%s: %s",
                       view->problems[0].object, view->problems[0].text);
     if (view->new_count == 0)
         text_format(view->headline, sizeof(view->headline), _("Nothing new; %s"), handled);

@@ -207,7 +207,7 @@ void findings_add_of_observer(struct view *view)
     for (size_t i = 0; i < state->n_peers; i++)
         if (!state->peers[i]->connected)
             view_add_note(view, is_alone ? STATE_CRITICAL : STATE_WARNING,
-                          name_of_member(state, state->peers[i]->id), "is not connected: %s",
+                          name_of_member(state, state->peers[i]->id), "it is not connected: %s",
                           state->peers[i]->text);
     if (looks->policy_index == 0)
         view_add_note(view, STATE_UNKNOWN, "observer",

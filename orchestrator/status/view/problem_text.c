@@ -94,6 +94,10 @@ static const char *write_member(const struct view *view, int32_t member, int32_t
         text_format(text, LINE_SIZE, _("its checks have no result yet%s"), place);
     else if (is_partial(core, check))
         problem_write_partial(core, check, text);
+    else if (core_check(core, check)->is_urgent) /* It neither fails nor only warns. */
+        text_format_words(text, LINE_SIZE, "%s%s: %s",
+                          core_check_name(core, core_check(core, check)), place,
+                          write_output(view, check, output));
     else
         text_format_words(text, LINE_SIZE,
                           view_check_fails(core, check)    ? _("%s fails%s: %s")
@@ -366,6 +370,7 @@ static void describe_node(const struct view *view, const struct finding *f, stru
     problem->is_dead_node =
         is_down && f->cause == NONE &&
         (f->check == NONE || kind == DIAGNOSIS_DEAD || kind == DIAGNOSIS_PARENT);
+    problem->is_predicate = problem->is_dead_node || (is_down && f->cause != NONE);
     if (is_down && f->cause != NONE)
         set_text(problem, "is unreachable behind %s (%s)",
                  view_node_name(view, view->findings[f->cause].about.node),

@@ -15,6 +15,7 @@ struct problem {
     const struct finding *finding; /* It has the cause, and whether it is handled. */
     enum state state;
     bool is_dead_node;     /* The text only says that it is down, and how that was noticed. */
+    bool is_predicate;     /* The name of the object and the text form a sentence. */
     int64_t since_wall_ms; /* It is 0 if the time is unknown. */
     char object[ID_SIZE];
     char text[2 * LINE_SIZE];
