@@ -1,4 +1,5 @@
 /* What people and programs see of partial failures. */
+#include "orchestrator/status/public/public_status.h"
 #include "orchestrator/status/view/findings.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
@@ -64,6 +65,23 @@ static void assert_one_problem(const char *key, const char *text)
     ck_assert_str_eq(finding_key(&view, root, name), key);
     ck_assert_msg(strstr(problem.text, text) != NULL, "%s", problem.text);
     view_close(&view);
+}
+
+TEST(the_public_page_shows_a_disruption)
+{
+    static struct public_status status;
+    static char name[] = "web";
+    Ephor__PublicPage page = EPHOR__PUBLIC_PAGE__INIT;
+    Ephor__PublicService service = EPHOR__PUBLIC_SERVICE__INIT, *services[] = {&service};
+    Ephor__PublicPage *own = play.feed.machine.policy->public_page;
+    service.service = name;
+    page.services = services;
+    page.n_services = 1;
+    report(0, STATE_OK, 31, CAUSE_WRONG);
+    play.feed.machine.policy->public_page = &page;
+    public_status_read(&status, &play.feed, NULL, NOW_WALL_MS);
+    play.feed.machine.policy->public_page = own;
+    ck_assert_int_eq(status.services[0].state, PUBLIC_DISRUPTED);
 }
 
 TEST(members_that_fail_now_and_then_are_one_problem)

@@ -153,6 +153,15 @@ void pass_seconds(int seconds)
     }
 }
 
+void restore_from_snapshot(void)
+{
+    size_t size;
+    struct errbuf e;
+    uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
+    ck_assert_int_eq(machine_restore(&play.feed.machine, play.index, 1, bytes, size, &e), ERR_OK);
+    free(bytes);
+}
+
 bool ask_silence(Ephor__SilenceKind kind, const char *object, int64_t for_ms)
 {
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;

@@ -31,6 +31,7 @@ void on_call_begin(void);
 void on_call_end(void);
 
 void pass_seconds(int seconds);
+void restore_from_snapshot(void);
 void confirm_link(const struct inbox *inbox);
 
 /* Returns whether the log has accepted it. */

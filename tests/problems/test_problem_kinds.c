@@ -173,6 +173,14 @@ static void moves_are_repeated(void)
     budget_spend(&more->lapses, played_core()->at_ms);
 }
 
+static void member_failed_through_address(void)
+{
+    struct core *core = played_core();
+    core_service(core, 0)->cause = RULE_ADDRESS_CHECK;
+    core_service(core, 0)->from = WEB_ON_N2;
+    core_change_member(core, core_member(core, WEB_ON_N2))->left_until_ms = core->at_ms + 3600000;
+}
+
 static const struct {
     enum finding_kind kind;
     void (*provoke)(void);
@@ -204,6 +212,7 @@ static const struct {
     {FINDING_NOTE, other_certificate_expires},
     {FINDING_NOTE, resolver_fails},
     {FINDING_NOTE, moves_are_repeated},
+    {FINDING_NOTE, member_failed_through_address},
 };
 
 static void provoke(int row)
@@ -299,6 +308,30 @@ TEST(earlier_rules_acknowledge_only_objects)
     ck_assert_int_eq(pager.problems, 1);
     ck_assert_str_eq(pager.link, "");
     ck_assert(!ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "ephor", 0));
+}
+
+static const struct {
+    const char *object;
+    void (*provoke)(void);
+} released[] = {
+    {"web", service_is_down}, {"web", service_warns}, {"web/n2", standby_is_down},
+    {"n1", node_is_down},     {"n3", login_fails},
+};
+
+/* Under earlier rules, a snapshot has the format of the releases. The upgrade repeats all results.
+ */
+TEST(an_acknowledgement_of_a_release_still_counts, .rows = COUNT_OF(released))
+{
+    played_core()->rules = RULES_HEALTH - 1;
+    released[_i].provoke();
+    pass_seconds(NOTIFIED_S);
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, released[_i].object, 0));
+    restore_from_snapshot();
+    ck_assert_int_eq(play.feed.machine.notifications.silences[0].since_at_ms, 0);
+    played_core()->rules = RULES_HEALTH;
+    released[_i].provoke();
+    pass_seconds(2 * ESCALATION_S);
+    ck_assert_msg(boss.problems == 0, "%s", boss.title);
 }
 
 static void setup(void)

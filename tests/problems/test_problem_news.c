@@ -71,15 +71,6 @@ TEST(items_follow_fall_and_rise)
     ck_assert(observe("b"));
 }
 
-static void restore_from_snapshot(void)
-{
-    size_t size;
-    struct errbuf e;
-    uint8_t *bytes = machine_snapshot(&play.feed.machine, &size);
-    ck_assert_int_eq(machine_restore(&play.feed.machine, play.index, 1, bytes, size, &e), ERR_OK);
-    free(bytes);
-}
-
 TEST(news_and_its_acknowledgement_survive_a_snapshot)
 {
     play_request(&play, EPHOR__VERB__PAUSE, "", "");
@@ -144,6 +135,22 @@ TEST(a_recovery_quotes_the_problem)
     pass_seconds(ESCALATION_S);
     ASSERT_CONTAINS(pager.title, "] n1 is ok again");
     ASSERT_CONTAINS(pager.details, "the problem was \"n1 is down (");
+}
+
+/* The texts are equal, so only the items can tell the certificates apart. */
+TEST(one_certificate_is_one_problem, .rows = 2)
+{
+    struct view view;
+    for (uint32_t check = WEB_ON_N1; check <= BATCH_ON_N2; check += BATCH_ON_N2) {
+        Ephor__OpinionChange change =
+            opinion_of(check, STATE_WARNING, EPHOR__CAUSE__CAUSE_CERTIFICATE);
+        change.item_count = 1;
+        change.first_item = 1 + check * (uint32_t)_i;
+        report_opinion(&change);
+    }
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    ck_assert_int_eq(view.new_count, 1 + _i);
+    view_close(&view);
 }
 
 TEST(a_switch_with_a_failed_port_ceases_to_answer)

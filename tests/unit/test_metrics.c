@@ -486,6 +486,24 @@ TEST(what_comes_again_is_not_counted_again)
     feed_close(&play.feed);
 }
 
+TEST(silent_nodes_and_partial_failures_are_measured)
+{
+    struct play play;
+    struct buf out;
+    play_open_well(&play);
+    struct core *core = play.feed.machine.core;
+    core->rules = RULES_HEALTH;
+    core_check(core, 4)->failover = false;
+    play_opinion_of(&play, 4, STATE_CRITICAL, "gone", EPHOR__CAUSE__CAUSE_SILENT);
+    play_reach(&play, "n1", false, "timed out");
+    core_change_check(core, core_check(core, 2))->failing_percent = 25;
+    metrics_of(&play, &out);
+    has_line(&out, "ephor_node_state{node=\"n1\",state=\"critical\"} 1");
+    has_line(&out, "ephor_service_failing_ratio{service=\"batch\"} 0.25");
+    buf_close(&out);
+    feed_close(&play.feed);
+}
+
 TEST(states_and_switches_follow)
 {
     struct play play;

@@ -143,6 +143,19 @@ TEST(without_a_quorum_an_address_is_judged_by_its_check)
     feed_close(&play.feed);
 }
 
+TEST(without_a_quorum_a_critical_finding_is_no_outage)
+{
+    struct play play;
+    struct result result = {.policy_index = 1, .state = STATE_CRITICAL, .serves = true, .runs = 9};
+    open_leaderless(&play);
+    result.started_wall_ms = NOW_WALL_MS + play.at_ms + 5000;
+    results_write(play.feed.results, WEB_ON_N1, &result);
+    observe(&play, BATCH_ON_N2, STATE_OK, 0);
+    observe(&play, ADDRESS, STATE_OK, 0);
+    expect_web(&play, "warning", "it still works", "all services still work");
+    feed_close(&play.feed);
+}
+
 TEST(without_a_quorum_a_service_can_recover)
 {
     struct play play;
