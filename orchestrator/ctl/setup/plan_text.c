@@ -106,6 +106,7 @@ static void put_guarding(const struct plan *plan, struct buf *out)
     if (plan->check[0] == 'h') {
         buf_text(out, "  http : { type = \"http\";");
         put_setting(out, "url", plan->check);
+        put_setting(out, "slow", "1s");
     } else {
         buf_format(out, "  tcp : { type = \"tcp\"; port = %s;", plan->check);
     }
