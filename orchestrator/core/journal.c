@@ -31,6 +31,7 @@ void journal_add(struct effects *effects, enum severity severity, enum event eve
     line->severity = severity;
     line->event = event;
     line->decided = DECIDED_OTHER;
+    line->identity = 0;
     text_copy(line->object, sizeof(line->object), object);
     va_list ap;
     va_start(ap, fmt);
@@ -42,6 +43,21 @@ void journal_mark(struct effects *effects, enum decided decided)
 {
     if (effects != NULL && !effects->is_muted && effects->dropped == 0)
         line_at(effects, effects->count - 1)->decided = decided;
+}
+
+static uint32_t hash_name(uint32_t hash, const char *name)
+{
+    do {
+        hash = (hash ^ (uint8_t)*name) * 16777619U; /* FNV-1a */
+    } while (*name++ != '\0');
+    return hash;
+}
+
+void journal_identify(struct effects *effects, enum rule rule, const char *from, const char *to)
+{
+    if (effects != NULL && !effects->is_muted && effects->dropped == 0)
+        line_at(effects, effects->count - 1)->identity =
+            hash_name(hash_name((uint32_t)rule << 8, from), to);
 }
 
 void journal_reply(struct effects *effects, bool is_accepted, const char *fmt, ...)

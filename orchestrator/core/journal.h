@@ -11,6 +11,10 @@ void journal_add(struct effects *effects, enum severity severity, enum event eve
 /* Says what the line that was just added decides. */
 void journal_mark(struct effects *effects, enum decided decided);
 
+/* Distinguishes the line that was just added from other decisions about its object. It takes names,
+ * or "", because a replay compares policies whose numbers differ. */
+void journal_identify(struct effects *effects, enum rule rule, const char *from, const char *to);
+
 void journal_reply(struct effects *effects, bool is_accepted, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -36,7 +36,6 @@ static bool is_change_whole(const struct core *core, const struct opinion_change
            change->failing_percent <= 100;
 }
 
-/* A provisional OK lets a service start. It neither ends a problem nor proves a changed check. */
 static bool is_change_accepted(const struct core *core, const struct opinion_change *change)
 {
     if (!is_change_whole(core, change))
@@ -45,9 +44,7 @@ static bool is_change_accepted(const struct core *core, const struct opinion_cha
         probation_is_just_restored(core, core_check(core, (int32_t)change->check)))
         return false;
     const struct check *check = core_check(core, (int32_t)change->check);
-    return !change->is_provisional || core->rules < RULES_HEALTH ||
-           (check_has_power(check) && check->told != STATE_WARNING &&
-            check->told != STATE_CRITICAL);
+    return !change->is_provisional || check_accepts_provisional(core, check);
 }
 
 /* As in struct opinion. */

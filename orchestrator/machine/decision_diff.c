@@ -19,18 +19,10 @@ void decision_diff_close(struct comparison *comparison)
     comparison->count = 0;
 }
 
-/* What is done comes first in the text, before the numbers and the evidence: "move from n1 to n2",
- * "restart it"; of a reason not to act also the rule: "nothing is done (rule 11, hold-down". */
-static size_t head_size(const struct journal_line *line)
-{
-    return strcspn(line->text, line->event == EVENT_HOLD ? ")" : ":(,");
-}
-
 static bool is_same(const struct journal_line *a, const struct journal_line *b)
 {
-    size_t size = head_size(a);
-    return a->event == b->event && strcmp(a->object, b->object) == 0 && size == head_size(b) &&
-           memcmp(a->text, b->text, size) == 0;
+    return a->event == b->event && strcmp(a->object, b->object) == 0 && a->decided == b->decided &&
+           a->identity == b->identity;
 }
 
 /* The first `count` are told. */

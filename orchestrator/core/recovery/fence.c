@@ -386,9 +386,11 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
 /* Tell once why a node that should be off is not switched off. */
 static void report_hold(struct node *node, const struct decision *d, struct effects *effects)
 {
-    if (node->fence_rule != d->rule)
+    if (node->fence_rule != d->rule) {
         journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, node->name,
                     "not switched off (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+        journal_identify(effects, d->rule, "", "");
+    }
     node->fence_rule = (uint8_t)d->rule;
 }
 

@@ -224,6 +224,8 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
                     s->from == NONE ? "it" : "from ",
                     s->from == NONE ? "" : core_node_of(core, s->from)->name, why, cause,
                     rule_name(cause));
+    journal_identify(effects, RULE_MOVE, s->from == NONE ? "" : core_node_of(core, s->from)->name,
+                     target == NONE ? "" : core_node_of(core, target)->name);
     if (target != s->from && target != NONE && !s->is_observed)
         journal_mark(effects, DECIDED_MOVE);
     if (s->is_observed) {
@@ -290,6 +292,7 @@ static void stop_failed(struct core *core, int32_t service, const char *why,
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
                 core_node_of(core, s->from)->name, why);
+    journal_identify(effects, RULE_STOP_FAILED, "", "");
 }
 
 static void stop_unconfirmed(struct core *core, int32_t service, const char *why,
@@ -321,6 +324,7 @@ static void hook_refused(struct core *core, int32_t service, const char *why,
     journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, service_name(s),
                 "not moved to %s (rule %d, %s): %s", core_node_of(core, s->target)->name, RULE_HOOK,
                 rule_name(RULE_HOOK), why);
+    journal_identify(effects, RULE_HOOK, "", core_node_of(core, s->target)->name);
     core_change_member(core, core_member(core, s->target))->avoid_until_ms = core->at_ms + AVOID_MS;
     look_around(core, s->target);
     s->target = NONE;

@@ -127,6 +127,7 @@ static void report_choice(const struct core *core, const struct replication *r,
         journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s), "%s%s (rule %d, %s): %s",
                     to, s->target == NONE ? "no member is promoted" : " stays the primary",
                     RULE_NEWEST_DATA, rule_name(RULE_NEWEST_DATA), best->why);
+        journal_identify(effects, RULE_NEWEST_DATA, "", to);
         return;
     }
     if (best->loss != POSITION_UNKNOWN)
@@ -137,6 +138,7 @@ static void report_choice(const struct core *core, const struct replication *r,
                 "chose %s by its position (rule %d, %s): it lacks %s%s%s", to, RULE_NEWEST_DATA,
                 rule_name(RULE_NEWEST_DATA), best->loss == 0 ? "no known write" : amount,
                 excuse_of(core, r, best->loss), unknown);
+    journal_identify(effects, RULE_NEWEST_DATA, "", to);
 }
 
 static void set_target(struct core *core, int32_t service, int32_t target)

@@ -106,6 +106,7 @@ static void report_hold(const struct service *s, const struct decision *d, struc
                       d->rule == RULE_SITE_RETURN || d->rule == RULE_STALE;
     journal_add(effects, is_planned ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD, service_name(s),
                 "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+    journal_identify(effects, d->rule, "", "");
 }
 
 static bool advance_steady(struct core *core, int32_t service, struct effects *effects)

@@ -77,9 +77,11 @@ static void report_hold(const struct core *core, int32_t member, const struct de
     const struct member *m = core_member(core, member);
     char name[ID_SIZE];
     if (d->rule != m->rule && decide_doubts_failure(d->rule) &&
-        core_service(core, m->service)->active != member)
+        core_service(core, m->service)->active != member) {
         journal_add(effects, SEVERITY_INFO, EVENT_HOLD, journal_member(core, member, name),
                     "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+        journal_identify(effects, d->rule, "", "");
+    }
 }
 
 bool restart_advance(struct core *core, int32_t member, struct effects *effects)

@@ -451,6 +451,8 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
     }
     journal_add(effects, is_failure ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_DECISION,
                 service_name(s), "%s (rule %d, %s)", d->text, d->rule, rule_name(d->rule));
+    journal_identify(effects, RULE_SPREAD,
+                     vip->holder == NONE ? "" : core_node(core, vip->holder)->name, vip->address);
     bool is_gone = core->rules >= RULES_SAFE && d->rule == RULE_OUT_OF_REACH;
     if (is_failure && !is_gone && !is_one_incident(core, s))
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
@@ -487,11 +489,13 @@ bool spread_advance(struct core *core, int32_t service, struct effects *effects)
         carry_out(core, s, &d, turn, effects);
         return true;
     }
-    if (d.rule != s->rule && d.rule != RULE_HEALTHY && d.rule != RULE_WAITING)
+    if (d.rule != s->rule && d.rule != RULE_HEALTHY && d.rule != RULE_WAITING) {
         journal_add(effects, d.rule == RULE_REBALANCE ? SEVERITY_INFO : SEVERITY_WARNING,
                     EVENT_HOLD, service_name(s), "%s (rule %d, %s): %s",
                     d.acts ? "would be done" : "nothing is done", d.rule, rule_name(d.rule),
                     d.text);
+        journal_identify(effects, d.rule, "", d.acts ? service_name(s) : "");
+    }
     s->rule = (uint8_t)d.rule;
     int64_t upkeep_ms = next_upkeep_ms(core, s), fit_ms = fit_again_ms(core, service);
     s->wake_ms = d.wake_ms < upkeep_ms ? d.wake_ms : upkeep_ms;
