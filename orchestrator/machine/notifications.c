@@ -54,7 +54,8 @@ static const char *why_full(const struct notifications *notifications, const str
 {
     enum { DOWNTIMES_EACH = 4 };
     uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
-    uint32_t count = notifications->silence_count;
+    uint32_t count =
+        notifications->counts[SILENCE_ACKNOWLEDGEMENT] + notifications->counts[SILENCE_DOWNTIME];
     const char *what = "acknowledgements and downtimes";
     if (core->rules >= RULES_HEALTH && kind == SILENCE_DOWNTIME) {
         max += DOWNTIMES_EACH * (core->shape.nodes + core->shape.services);
@@ -116,33 +117,30 @@ static void keep(struct notifications *notifications, uint32_t place, const stru
 /* Returns how many there were. A recurring downtime is only meant if its hours are named. */
 static uint32_t take_out(struct notifications *notifications, const Ephor__SilenceRequest *asked)
 {
-    uint32_t kept = 0, count = notifications->silence_count;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct silence *silence = &notifications->silences[i];
-        if (silence->kind != (enum silence_kind)asked->kind ||
-            strcmp(silence->object, asked->object) != 0 ||
-            strcmp(silence->recurrence.hours, asked->hours) != 0)
-            keep(notifications, kept++, silence);
+    uint32_t count = 0;
+    for (struct silence *s = NULL;
+         (s = notifications_find_asked(notifications, asked, s)) != NULL;) {
+        s->has_ended = strcmp(s->recurrence.hours, asked->hours) == 0;
+        count += s->has_ended;
     }
-    notifications->silence_count = kept;
-    notifications->counts[asked->kind] -= count - kept;
-    return count - kept;
+    notifications->counts[asked->kind] -= count;
+    return count;
 }
 
 static void refuse_end(const struct notifications *notifications,
                        const Ephor__SilenceRequest *asked, struct effects *effects)
 {
-    journal_reply(effects, false, "there is no %s%s of %.100s",
-                  asked->hours[0] != '\0' ? "recurring " : "", kind_words[asked->kind],
-                  asked->object);
-    for (uint32_t i = 0; i < notifications->silence_count; i++) {
-        const struct silence *s = &notifications->silences[i];
-        if (silence_recurs(s) && s->kind == (enum silence_kind)asked->kind &&
-            strcmp(s->object, asked->object) == 0)
-            journal_reply(effects, false,
-                          "the downtime of %.100s recurs: end it with --off --hours '%s'",
-                          s->object, s->recurrence.hours);
-    }
+    const struct silence *s = notifications_find_asked(notifications, asked, NULL);
+    while (s != NULL && !silence_recurs(s))
+        s = notifications_find_asked(notifications, asked, s);
+    if (s != NULL)
+        journal_reply(effects, false,
+                      "the downtime of %.100s recurs: end it with --off --hours '%s'", s->object,
+                      s->recurrence.hours);
+    else
+        journal_reply(effects, false, "there is no %s%s of %.100s",
+                      asked->hours[0] != '\0' ? "recurring " : "", kind_words[asked->kind],
+                      asked->object);
 }
 
 static void end(struct notifications *notifications, const Ephor__SilenceRequest *asked,
@@ -203,8 +201,7 @@ static void begin(struct notifications *notifications, const struct core *core,
         return;
     }
     notifications->silences = silences;
-    silences[notifications->silence_count++] = silence;
-    notifications->counts[silence.kind]++;
+    notifications_append(notifications, &silence);
     report_begin(&silence, wall_ms, effects);
 }
 
@@ -234,12 +231,15 @@ void notifications_apply(struct notifications *notifications, const struct core 
     if (core->rules < RULES_RECURRENCE || one.kind != EPHOR__SILENCE_KIND__DOWNTIME)
         one.hours = none;
     for (size_t i = 0; i < count; i++) {
+        if (i % SILENCES_MAX == 0) /* The index has 16 bits, however long the request is. */
+            notifications_compact(notifications);
         one.object = i == 0 ? asked->object : asked->more_objects[i - 1];
         apply_one(notifications, core, &one, wall_ms, effects);
         done += effects != NULL && effects->is_accepted;
         if (effects != NULL && !effects->is_accepted)
             text_copy(refusal, sizeof(refusal), effects->reply);
     }
+    notifications_compact(notifications);
     notifications_index(notifications);
     if (count == 1 || done == 0)
         return;

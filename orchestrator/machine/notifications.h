@@ -49,6 +49,7 @@ struct silence { /* no messages about an object; nothing is moved by it */
     int64_t until_at_ms;          /* the same in core time, as far as it is known */
     struct recurrence recurrence; /* A downtime that recurs has no end. */
     uint16_t next;                /* the next older one of its bucket, plus 1; not in snapshots */
+    bool has_ended;               /* It is set only while a request is applied. */
     bool is_view_only;            /* See notifications_is_view_only. */
 };
 
@@ -133,6 +134,20 @@ void notifications_keep_moves(struct notifications *notifications, const Ephor__
 
 /* Fills the buckets and counts. Whatever changes the silences or their objects calls it. */
 void notifications_index(struct notifications *notifications);
+
+/* A request may name a thousand objects among many thousand silences. While it is applied, the
+ * buckets therefore go by name, and ended silences keep their places. This removes those, and fills
+ * the buckets by name, as the next two functions need them. */
+void notifications_compact(struct notifications *notifications);
+
+/* The array must have room for it. */
+void notifications_append(struct notifications *notifications, const struct silence *silence);
+
+/* Returns the next older silence of the requested kind and object, or NULL. The search begins with
+ * NULL for `newer`. */
+struct silence *notifications_find_asked(const struct notifications *notifications,
+                                         const Ephor__SilenceRequest *asked,
+                                         const struct silence *newer);
 
 /* ---- questions */
 

@@ -271,6 +271,51 @@ void notifications_index(struct notifications *notifications)
     }
 }
 
+static uint32_t bucket_of_name(const char *name)
+{
+    uint32_t hash = 2166136261U; /* FNV-1a */
+    for (; *name != '\0'; name++)
+        hash = (hash ^ (uint8_t)*name) * 16777619U;
+    return hash % SILENCE_BUCKETS;
+}
+
+void notifications_append(struct notifications *notifications, const struct silence *silence)
+{
+    uint16_t *bucket = &notifications->buckets[bucket_of_name(silence->object)];
+    struct silence *place = &notifications->silences[notifications->silence_count++];
+    if (place != silence)
+        *place = *silence;
+    place->next = *bucket;
+    *bucket = (uint16_t)notifications->silence_count;
+    notifications->counts[silence->kind]++;
+}
+
+void notifications_compact(struct notifications *notifications)
+{
+    uint32_t count = notifications->silence_count;
+    notifications->silence_count = 0;
+    memset(notifications->counts, 0, sizeof(notifications->counts));
+    memset(notifications->buckets, 0, sizeof(notifications->buckets));
+    for (uint32_t i = 0; i < count; i++)
+        if (!notifications->silences[i].has_ended)
+            notifications_append(notifications, &notifications->silences[i]);
+}
+
+struct silence *notifications_find_asked(const struct notifications *notifications,
+                                         const Ephor__SilenceRequest *asked,
+                                         const struct silence *newer)
+{
+    uint32_t i =
+        newer != NULL ? newer->next : notifications->buckets[bucket_of_name(asked->object)];
+    for (; i != 0; i = notifications->silences[i - 1].next) {
+        struct silence *s = &notifications->silences[i - 1];
+        if (!s->has_ended && s->kind == (enum silence_kind)asked->kind &&
+            strcmp(s->object, asked->object) == 0)
+            return s;
+    }
+    return NULL;
+}
+
 /* The newest one of it, or of what it belongs to. */
 static const struct silence *find_silence(const struct notifications *notifications,
                                           enum silence_kind kind, const struct object *object,

@@ -96,12 +96,16 @@ class LargeShop(Stage):
         return json.loads(body)
 
     def measure(self, path, body, accept):
-        """The cost of the longest turn. The second request ends the turn that answered the first."""
+        """The cost of the longest turn."""
         self.longest[:] = bytes(8)
         status, answer = self.ask(path, body, accept)
         may_refuse = body is not None or path in NEED_LOGINS
         claim(status < (500 if may_refuse else 400) or (status == 503 and path.startswith("/service/")),
               f"{path}: {status} {answer[:200]}")
+        return self.read_longest()
+
+    def read_longest(self):
+        """This request ends the turn that answered the previous one."""
         self.ask("/leader")
         return struct.unpack("q", self.longest)[0]
 

@@ -423,18 +423,30 @@ static bool is_check_about(const struct core *core, const struct about *about, i
     return member->service == about->service || member->node == about->node;
 }
 
-static void write_rest(struct jsonw *w, const struct view *view, const struct about *about)
+/* Returns false if it has to be continued. */
+static bool write_rest(const struct view *view, const struct about *about, struct api_cursor *at,
+                       int64_t end_ms)
 {
     const struct feed *feed = view->feed;
-    write_processes(w, feed);
-    write_schedule(w, feed);
-    api_write_problems(w, view, about->name);
-    notifications_write_silences(w, view);
+    struct jsonw *w = &at->w;
+    if (at->next == 0) {
+        write_processes(w, feed);
+        write_schedule(w, feed);
+        api_write_problems(w, view, about->name);
+        jsonw_array(w, "silences");
+    }
+    while (at->next < feed->machine.notifications.silence_count) {
+        notifications_write_silence(w, view, at->next++);
+        if (at->next % 32 == 0 && now_mono_ms() >= end_ms)
+            return false;
+    }
+    jsonw_array_end(w);
     jsonw_object(w, "config");
     jsonw_text(w, "path", feed->config_path);
     jsonw_bool(w, "last_reload_ok", !feed->has_reloaded || feed->is_reload_ok);
     jsonw_text(w, "last_reload_text", feed->reload_text);
     jsonw_object_end(w);
+    return true;
 }
 
 typedef void write_one_fn(struct jsonw *w, const struct view *view, int32_t i);
@@ -523,7 +535,8 @@ bool api_status_continue(const struct view *view, struct api_cursor *at, int64_t
         }
         jsonw_array_end(&at->w);
     }
-    write_rest(&at->w, view, &about);
+    if (!write_rest(view, &about, at, end_ms))
+        return false;
     jsonw_object_end(&at->w);
     buf_text(out, "\n");
     return true;

@@ -13,6 +13,8 @@
 
 enum { JOURNAL_DEFAULT = 100, ROWS_MAX = 1000, ROWS_AT_ONCE = 100 };
 
+enum { SILENCES_AT_ONCE = 2 * SILENCES_MAX };
+
 /* 0: all; -1: the parameter is invalid. */
 static int64_t read_rows(const struct context *c)
 {
@@ -38,7 +40,8 @@ void get_status(struct context *c)
     int64_t rows = read_rows(c);
     if (rows < 0) {
         context_error(c, 400, "bad_request", "'rows' has to be a number from 1 to 1000");
-    } else if (rows == 0 || rows > ROWS_AT_ONCE) {
+    } else if (rows == 0 || rows > ROWS_AT_ONCE ||
+               c->view.feed->machine.notifications.silence_count > SILENCES_AT_ONCE) {
         slices_start(c, &status);
     } else { /* an operator does not wait behind the long answers of programs */
         api_status_brief(&c->view, (uint32_t)rows, &c->body);

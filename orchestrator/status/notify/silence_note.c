@@ -142,28 +142,23 @@ void notifications_write_recipients(struct jsonw *w, const struct view *view, ui
     jsonw_array_end(w);
 }
 
-void notifications_write_silences(struct jsonw *w, const struct view *view)
+void notifications_write_silence(struct jsonw *w, const struct view *view, uint32_t i)
 {
-    const struct notifications *notifications = notifications_of(view);
-    jsonw_array(w, "silences");
-    for (uint32_t i = 0; i < notifications->silence_count; i++) {
-        const struct silence *silence = &notifications->silences[i];
-        if (silence_has_expired(silence, view->now_wall_ms))
-            continue;
-        jsonw_object(w, NULL);
-        jsonw_text(w, "kind", silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledgement");
-        jsonw_text(w, "object", silence->object);
-        jsonw_text(w, "author", silence->author);
-        jsonw_text(w, "reason", silence->reason);
-        api_write_time(w, "since", silence->since_wall_ms);
-        struct occurrence period = silence_period(silence, view->now_wall_ms);
-        api_write_time(w, "from", period.from_ms);
-        api_write_time(w, "until", period.until_ms);
-        if (silence_recurs(silence)) {
-            jsonw_text(w, "hours", silence->recurrence.hours);
-            jsonw_text(w, "zone", silence->recurrence.zone);
-        }
-        jsonw_object_end(w);
+    const struct silence *silence = &notifications_of(view)->silences[i];
+    if (silence_has_expired(silence, view->now_wall_ms))
+        return;
+    jsonw_object(w, NULL);
+    jsonw_text(w, "kind", silence->kind == SILENCE_DOWNTIME ? "downtime" : "acknowledgement");
+    jsonw_text(w, "object", silence->object);
+    jsonw_text(w, "author", silence->author);
+    jsonw_text(w, "reason", silence->reason);
+    api_write_time(w, "since", silence->since_wall_ms);
+    struct occurrence period = silence_period(silence, view->now_wall_ms);
+    api_write_time(w, "from", period.from_ms);
+    api_write_time(w, "until", period.until_ms);
+    if (silence_recurs(silence)) {
+        jsonw_text(w, "hours", silence->recurrence.hours);
+        jsonw_text(w, "zone", silence->recurrence.zone);
     }
-    jsonw_array_end(w);
+    jsonw_object_end(w);
 }

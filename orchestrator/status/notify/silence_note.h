@@ -36,7 +36,7 @@ void notifications_each_recipient(const struct view *view, uint32_t problem,
 /* "told": of each receiver a sentence about the i-th problem. */
 void notifications_write_recipients(struct jsonw *w, const struct view *view, uint32_t problem);
 
-/* "silences": all acknowledgements and downtimes, also those still to come. */
-void notifications_write_silences(struct jsonw *w, const struct view *view);
+/* Writes one acknowledgement or downtime, unless it has expired. */
+void notifications_write_silence(struct jsonw *w, const struct view *view, uint32_t i);
 
 #endif
