@@ -125,6 +125,23 @@ TEST(a_dead_node_keeps_its_date_when_opinions_are_forgotten, .rows = 3)
     ck_assert_int_lt(llabs(read_down_since_ms() - since_ms), 1000);
 }
 
+/* In the second row the ping has changed, too, as with a mistyped address. */
+TEST(a_policy_is_not_blamed_for_a_dead_node, .rows = 2)
+{
+    struct view view;
+    struct diagnosis d;
+    play_policy(&play);
+    struct core *core = played_core();
+    core_check(core, WEB_ON_N1)->probation = PROBATION_OPEN;
+    core_check(core, PING_OF_N1)->probation = _i == 0 ? PROBATION_NONE : PROBATION_OPEN;
+    core_change_check(core, core_check(core, WEB_ON_N1))->changed_index = play.index;
+    lose_node();
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    view_diagnose_check(&view, WEB_ON_N1, &d);
+    view_close(&view);
+    ck_assert_msg((strstr(d.next, "config rollback") != NULL) == (_i == 1), "%s", d.next);
+}
+
 TEST(a_recovery_quotes_the_problem)
 {
     lose_node();

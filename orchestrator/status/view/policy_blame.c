@@ -3,15 +3,29 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 #include <string.h>
+
+/* Does a check that has passed before show that the node is down? */
+static bool is_proven_down(const struct core *core, int32_t node)
+{
+    if (node == NONE || !view_is_down(core, node))
+        return false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
+        if (core_check(core, i)->probation == PROBATION_NONE &&
+            core_check(core, i)->answers.lost != 0)
+            return true;
+    return false;
+}
 
 /* Returns NULL if there is no such policy, or the history has none before it. */
 static const struct past_policy *find_policy(const struct view *view, int32_t i)
 {
     const struct history *history = &view->feed->machine.history;
     const struct check *check = i == NONE ? NULL : core_check(view->core, i);
-    if (check == NULL || check->probation == PROBATION_NONE || check->verdict == STATE_OK)
+    if (check == NULL || check->probation == PROBATION_NONE || check->verdict == STATE_OK ||
+        is_proven_down(view->core, survey_node(view->core, check)))
         return NULL;
     uint64_t index = core_check_more(view->core, check)->changed_index;
     for (uint32_t k = history->count; k > 1; k--)
