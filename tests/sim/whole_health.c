@@ -50,6 +50,8 @@ void whole_health_fill_policy(struct whole *whole, Ephor__Policy *policy, int nu
         Ephor__Check *check = policy->checks[i];
         if (health->interval_ms > 0)
             check->interval_ms = health->interval_ms;
+        if (health->timeout_ms > 0)
+            check->timeout_ms = health->timeout_ms;
         if (check->scope == EPHOR__SCOPE__NODE)
             check->failover = !health->has_pings;
         else if (number == POLICY_WITH_TYPO)

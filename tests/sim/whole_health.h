@@ -41,6 +41,7 @@ struct whole_health {
     bool has_pings;       /* The checks of nodes have failover = false. */
     bool has_typo;        /* Nothing listens on the port that POLICY_WITH_TYPO checks. */
     uint32_t interval_ms; /* of all checks; 0: as in the other scenarios */
+    uint32_t timeout_ms;  /* likewise */
     struct whole_clients clients;
 };
 
