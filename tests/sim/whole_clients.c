@@ -7,8 +7,9 @@
 
 enum { STEP_MS = 100, LOOK_MS = 2000 };
 enum {
-    SERVES_PERCENT = 50,  /* A member with fewer errors serves. */
-    HARMFUL_PERCENT = 10, /* So many errors call for a better member, or for a person. */
+    SERVES_PERCENT = 50,   /* A member with fewer errors serves. */
+    HARMFUL_PERCENT = 10,  /* So many errors call for a better member, or for a person. */
+    COMPARED_RESULTS = 32, /* With fewer, a member may look better by luck. */
     HELP_S = 15,
     NOTICE_S = 120,
     MOVE_MS = 1000, /* A planned move may interrupt clients for so long. */
@@ -73,6 +74,9 @@ static void check_move(struct whole *whole, const struct whole_node *to)
     if (!helps && ++c->futile_moves > c->terms.futile_moves)
         sim_broken(whole->world, "NEVER-WORSE", "%s: move %u leads to %s, no better than %s",
                    c->situation, c->futile_moves, to->name, c->last->name);
+    if (helps && before < SERVES_PERCENT && c->results[to->index] < COMPARED_RESULTS)
+        sim_broken(whole->world, "NEVER-WORSE", "%s: %s counts as better after only %u results",
+                   c->situation, to->name, c->results[to->index]);
     c->last = to;
 }
 

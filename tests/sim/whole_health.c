@@ -95,6 +95,7 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     struct whole *whole = node->whole;
     const struct whole_ailments *a = &whole->health->ailments[service];
     uint32_t percent = application_error_percent(node, service, whole_node_holds(node, service));
+    whole->health->clients.results[node->index]++;
     if (controller->id == 1 && node->index == 0)
         percent += a->link_error_percent;
     if (check->port == WRONG_PORT && whole->health->has_typo) {

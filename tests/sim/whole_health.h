@@ -31,6 +31,7 @@ struct whole_clients {     /* They use the last service. */
     struct whole_terms terms;
     const struct whole_node *first, *last; /* of the nodes that had the address */
     uint32_t futile_restarts, futile_moves;
+    uint32_t results[WHOLE_NODES]; /* of the checks of each member, during the situation */
     int64_t lost_ms, fixed_lost_ms, waited_ms, unnoticed_ms;
     bool is_notified;
     struct notify_problems problems;
