@@ -118,7 +118,7 @@ void job_follow_up(struct jobs *jobs, struct job *job, const struct observation 
 /* job_window.c: Measures the share of failures, because a service may move to this target. */
 void job_compare(struct jobs *jobs, struct job *job);
 
-/* job_opinion.c: Do the results of several controllers add up to `fall` and `rise`? */
+/* job_window.c: Do the results of several controllers add up to `fall` and `rise`? */
 bool job_is_shared(const struct job *job);
 
 /* job_window.c: Adds the share of failed results to a report. */

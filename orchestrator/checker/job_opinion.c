@@ -115,11 +115,6 @@ void job_report_opinion(struct jobs *jobs, struct job *job)
     log_debug("opinion", "%s is %d: %s", job->id, job->opinion, text_of(job));
 }
 
-bool job_is_shared(const struct job *job)
-{
-    return job->check->confirm && (job->item.count >= 2 || job->duty != DUTY_NONE);
-}
-
 /* If several controllers run the check, a doubt is reported at once, because together they are sure
  * sooner. It counts until it is withdrawn, so its end is reported too. */
 static void report_doubt(struct jobs *jobs, struct job *job, const struct observation *o)

@@ -39,6 +39,11 @@ static bool is_counted(const struct job *job, const struct observation *o)
     return o->state != EPHOR__STATE__STATE_UNKNOWN && sends_requests(job->check);
 }
 
+bool job_is_shared(const struct job *job)
+{
+    return job->check->confirm && (job->item.count >= 2 || job->duty != DUTY_NONE);
+}
+
 static enum sample_weight weight_of(const struct job *job)
 {
     if (!job_is_shared(job))
