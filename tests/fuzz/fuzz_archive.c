@@ -70,8 +70,8 @@ static void fill(struct batch *batch)
         struct batch_ring ring = {object, 4};
         batch_add_object(batch, object, (int)object, "web");
         for (int i = 0; i < CHANGES; i++) {
-            struct batch_change change = {object, START + i * HOUR, 2, (uint8_t)(i % 4),
-                                          i % 3 == 0};
+            struct batch_change change = {object,           START + i * HOUR, 2,
+                                          (uint8_t)(i % 4), i % 3 == 0,       0};
             buf_append(&batch->changes, &change, sizeof(change));
         }
         buf_append(&batch->runs, &runs, sizeof(runs));
