@@ -86,7 +86,7 @@ class Orders:
         """One order, carried out once, its outcome found out; the service is where it was."""
         def told():
             lines = [line for line in controller.journal() if line["index"] >= index]
-            return lines if any("works again" in line["text"] for line in lines) else None
+            return lines if any("works again after the restart" in line["text"] for line in lines) else None
         lines = wait_for("it works again", told, 20)
         words = [line["text"] for line in lines]
         outcomes = [text for text in words if text.startswith("restart: ")]
@@ -304,7 +304,8 @@ def requests_of_operators_reach_all_controllers(lab):
     wait_for("the restart has begun", lambda: orders.counted("begin") == 1)
     leader.kill()
     heir = another_leads(cluster, leader)
-    wait_for("it works again", lambda: any("works again" in line["text"] for line in heir.journal()), 40)
+    wait_for("it works again", lambda: any(
+        "works again after the restart" in line["text"] for line in heir.journal()), 40)
     claim(orders.counted("begin") == orders.counted("end") == 1, "it was not restarted exactly once")
     claim(heir.json("why", "n2")["downtime"], "the downtime is gone")
     cluster.service_is("n1")
