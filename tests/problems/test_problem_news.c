@@ -87,6 +87,38 @@ TEST(news_and_its_acknowledgement_survive_a_snapshot)
     }
 }
 
+static void report_share(uint32_t percent)
+{
+    for (uint32_t check = WEB_ON_N1; check <= WEB_ON_N2; check++) {
+        Ephor__OpinionChange change = opinion_of(check, STATE_OK, EPHOR__CAUSE__CAUSE_NONE);
+        change.failing = FAILING_CLEARLY;
+        change.failing_percent = percent;
+        change.failure_cause = CAUSE_WRONG;
+        report_opinion(&change);
+    }
+    pass_seconds(NOTIFIED_S);
+}
+
+static const struct {
+    uint32_t acknowledged, then, last;
+    bool is_news;
+} shares[] = {{18, 30, 70, true}, {18, 25, 30, false}, {60, 70, 80, false}, {60, 40, 60, false}};
+
+TEST(a_share_that_becomes_critical_is_news, .rows = 2 * COUNT_OF(shares))
+{
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    report_share(shares[_i / 2].acknowledged);
+    if (_i % 2 == 0)
+        confirm_link(&pager);
+    else
+        ck_assert(ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "web", 0));
+    pass_seconds(ESCALATION_S);
+    pager.problems = 0;
+    report_share(shares[_i / 2].then);
+    report_share(shares[_i / 2].last);
+    ck_assert_int_eq(pager.problems, shares[_i / 2].is_news);
+}
+
 static int64_t read_down_since_ms(void)
 {
     struct view view;

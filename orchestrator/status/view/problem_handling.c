@@ -53,6 +53,16 @@ static bool was_outage_for(const struct view *view, const struct finding *f,
            health_of_check(view->core, f->check).serving == SERVING_YES;
 }
 
+/* A problem with a share of failures keeps its beginning when that share becomes critical. */
+static int64_t state_since_ms(const struct view *view, const struct finding *f)
+{
+    const struct check *check = f->check == NONE ? NULL : core_check(view->core, f->check);
+    int64_t since_ms = finding_since_ms(view, f);
+    bool has_grown = check != NULL && check->is_urgent && check->since_ms > since_ms &&
+                     core_check_more(view->core, check)->failing_percent > 0;
+    return has_grown ? check->since_ms : since_ms;
+}
+
 /* is_inherited: it is the acknowledgement of a cause. */
 static bool is_new_since(const struct view *view, const struct finding *f,
                          const struct silence *ack, bool is_inherited)
@@ -69,7 +79,7 @@ static bool is_new_since(const struct view *view, const struct finding *f,
         return f->state == STATE_CRITICAL && view_was_minor_at(view, key, ack);
     if (f->check != NONE && check_news_ms(view->core, f->check) > ack->since_at_ms)
         return true;
-    if (view_wall_ms(view, finding_since_ms(view, f)) <= ack->since_wall_ms)
+    if (view_wall_ms(view, state_since_ms(view, f)) <= ack->since_wall_ms)
         return false;
     if (was_outage_for(view, f, ack))
         return view_was_minor_at(view, key, ack) || view_was_minor_at(view, ack->object, ack);
