@@ -29,7 +29,7 @@ def service_that_cannot_start_moves(lab):
     lab.in_journal("decision web: move from n1 to n2")
     wait_for("n2 is steady", lambda: lab.is_settled("n2"))
     status = lab.ctl("status").stdout
-    claim("; restart failed: exit 1" in status and "fix what the failed command reports" in status, status)
+    claim("; restart: failed: exit 1" in status and "fix what the failed command reports" in status, status)
     claim_released(lab.journal())
 
 

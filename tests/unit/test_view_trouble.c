@@ -373,7 +373,7 @@ TEST(a_failed_restart_is_named_until_one_works)
     lines_clear(play.feed.lines); /* as if thousands of lines had followed */
     json_t *json = status_of(&play);
     ck_assert_str_eq(text_at(json, "problems", 0, "text"),
-                     "http fails on n1: HTTP 502; restart failed: said <b>so</b>");
+                     "http fails on n1: HTTP 502; restart: failed: said <b>so</b>");
     ck_assert(
         text_starts_with(kind_at(json, "problems", 0, "next"), "fix what the failed command"));
     json_decref(json);
@@ -383,7 +383,7 @@ TEST(a_failed_restart_is_named_until_one_works)
     play.at_ms += 60000;
     play_opinion(&play, 0, STATE_WARNING, "slow");
     ck_assert(page_says(&play, "/", "http warns on n1: slow"));
-    ck_assert(!page_says(&play, "/", "slow; restart failed"));
+    ck_assert(!page_says(&play, "/", "slow; restart: failed"));
     feed_close(&play.feed);
 }
 

@@ -47,11 +47,6 @@ void failed_actions_note(struct failed_actions *actions, const struct line *line
     actions->list = list;
     struct failed_action *action = &list[actions->count++];
     text_copy(action->object, sizeof(action->object), line->object);
-    const char *colon = strchr(line->text, ':');
-    if (colon != NULL && text_starts_with(colon, ": failed")) /* "restart: failed: exit 1" */
-        text_format(action->text, sizeof(action->text), "%.*s%s", (int)(colon - line->text),
-                    line->text, colon + 1);
-    else
-        text_copy(action->text, sizeof(action->text), line->text);
+    text_copy(action->text, sizeof(action->text), line->text);
     action->wall_ms = line->wall_ms;
 }

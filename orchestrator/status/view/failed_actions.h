@@ -10,7 +10,7 @@ enum { FAILED_ACTIONS_MAX = 1024 }; /* the oldest one is forgotten first */
 struct failed_actions { /* all zero: none */
     struct failed_action {
         char object[ID_SIZE];
-        char text[LINE_SIZE]; /* "restart failed: exit 1: nginx: configuration test failed" */
+        char text[LINE_SIZE]; /* "restart: failed: exit 1: nginx: configuration test failed" */
         int64_t wall_ms;
     } *list; /* oldest first */
     uint32_t count;
