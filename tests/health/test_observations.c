@@ -202,7 +202,8 @@ TEST(the_worst_items_are_kept)
     observation_add_item(&o, "uplink", EPHOR__STATE__STATE_CRITICAL);
     observation_add_item(&o, "uplink", EPHOR__STATE__STATE_WARNING);
     ck_assert(o.item_count == OBSERVATION_ITEMS_MAX && o.omitted_items == 2);
-    ck_assert_str_eq(o.items[0].name, "uplink");
-    ck_assert_str_eq(o.items[1].name, "port7");
-    ck_assert_str_eq(o.items[2].name, "port0");
+    char first[3 * OBSERVATION_ITEM_SIZE];
+    text_format(first, sizeof(first), "%s %s %s", o.items[0].name, o.items[1].name,
+                o.items[2].name);
+    ck_assert_str_eq(first, "uplink port7 port0");
 }
