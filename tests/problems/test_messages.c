@@ -54,11 +54,12 @@ static void follow_orders(void)
         continue;
 }
 
-/* In the end, the member either flaps or stays down. */
+/* In the end, the member either flaps or stays down. With the short window, the crashes are too far
+ * apart to be notified before the move. */
 TEST(repeated_crashes_name_the_check_the_restarts_and_the_move, .rows = 2)
 {
     on_call_policy()->services[0]->flaps_max = _i == 0 ? 4 : 5;
-    on_call_policy()->services[0]->flaps_window_ms = 600000;
+    on_call_policy()->services[0]->flaps_window_ms = _i == 0 ? 180000 : 600000;
     on_call_begin();
     for (int crash = 0; crash < 4; crash++) {
         report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
@@ -110,3 +111,54 @@ TEST(a_repaired_receiver_is_no_problem_any_more)
 }
 
 SUITE(.teardown = on_call_end);
+
+static void fail_briefly(int period_s)
+{
+    report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_HUNG);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_HUNG);
+    follow_orders();
+    play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+    play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+    for (int second = 1; second < period_s; second++)
+        follow_orders();
+}
+
+static void begin_with_flaps_max(uint32_t flaps_max)
+{
+    on_call_policy()->services[0]->flaps_max = flaps_max;
+    on_call_policy()->services[0]->flaps_window_ms = 600000;
+    on_call_begin();
+}
+
+static const struct {
+    uint32_t flaps_max;
+    int failures, period_s, messages;
+} series[] = {
+    {5, 3, 22, 1}, {5, 4, 22, 1}, {5, 12, 22, 1}, {5, 3, 55, 1}, {5, 4, 65, 0},
+    {5, 2, 40, 0}, {5, 3, 12, 0}, {8, 4, 22, 0},  {0, 4, 22, 0},
+};
+
+TEST(brief_outages_in_quick_succession_are_one_problem, .rows = COUNT_OF(series))
+{
+    begin_with_flaps_max(series[_i].flaps_max);
+    for (int i = 0; i < series[_i].failures; i++)
+        fail_briefly(series[_i].period_s);
+    ck_assert_int_eq(pager.recoveries, 0);
+    for (int second = 0; second < 600; second++)
+        follow_orders();
+    ck_assert_int_eq(pager.problems, series[_i].messages);
+    ck_assert_int_eq(pager.recoveries, series[_i].messages);
+}
+
+TEST(brief_outages_name_all_restarts_and_can_be_acknowledged)
+{
+    begin_with_flaps_max(5);
+    for (int i = 0; i < 3; i++)
+        fail_briefly(22);
+    ASSERT_CONTAINS(pager.title, "it flaps: down 3 times");
+    ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2 3 times");
+    confirm_link(&pager);
+    for (int i = 0; i < 5; i++)
+        fail_briefly(22);
+    ck_assert_int_eq(pager.problems + boss.problems, 1);
+}

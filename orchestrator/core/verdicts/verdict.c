@@ -562,6 +562,20 @@ bool core_is_doubted(const struct core *core, int32_t check)
     return false;
 }
 
+/* Each of these outages may be shorter than the delay of a receiver, although together they cost
+ * clients a large share of their requests. */
+static uint32_t count_quick_falls(const struct budget *falls, const struct service *s,
+                                  int64_t at_ms)
+{
+    int64_t gap_ms = service_settings(s)->flaps_window_ms / FLAPS_QUICK_DIVISOR;
+    uint32_t count = 0;
+    while (count < falls->count && at_ms - falls->at_ms[count] < gap_ms)
+        at_ms = falls->at_ms[count++];
+    bool is_series =
+        count > service_settings(s)->flaps_max / 2 && falls->at_ms[0] - at_ms >= gap_ms / 2;
+    return is_series ? count : 0;
+}
+
 uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t at_ms)
 {
     if (s->active == NONE || service_settings(s)->flaps_max == 0)
@@ -572,5 +586,7 @@ uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t
                                                      (int64_t)service_settings(s)->flaps_window_ms);
     bool is_settled =
         count > 0 && at_ms - falls->at_ms[0] >= service_settings(s)->flaps_window_ms / 2;
-    return count < service_settings(s)->flaps_max || is_settled ? 0 : count;
+    if (count >= service_settings(s)->flaps_max)
+        return is_settled ? 0 : count;
+    return core->rules >= RULES_HEALTH ? count_quick_falls(falls, s, at_ms) : 0;
 }

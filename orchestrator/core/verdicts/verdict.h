@@ -27,9 +27,12 @@ void verdict_touch(struct effects *effects, uint32_t check);
  * of the checks of one target. */
 void verdict_ask(const struct core *core, int32_t first, struct effects *effects);
 
+/* A fall is quick if it follows another within flaps_window divided by this. */
+enum { FLAPS_QUICK_DIVISOR = 10 };
+
 /* How often its active member went down, if that is so often that the service flaps; else 0. It
  * does as long as flaps_max falls came within flaps_window, until it has stayed up for half of
- * that. */
+ * that. More than half as many suffice while they are quick. */
 uint32_t verdict_flaps(const struct core *core, const struct service *service, int64_t at_ms);
 
 /* Does anything about this service have to be worked by the actor (addresses, commands)? */

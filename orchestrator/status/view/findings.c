@@ -14,6 +14,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/view/problem_partial.h"
 
@@ -153,7 +154,8 @@ int64_t view_first_flap_ms(const struct core *core, int32_t member)
     const struct budget *falls = &core_member_more(core, m)->falls;
     uint32_t count = budget_used(falls, core->at_ms, service_settings(s)->flaps_window_ms);
     uint32_t max = service_settings(s)->flaps_max;
-    return max > 0 && count >= max ? falls->at_ms[count - 1] : 0;
+    bool flaps = (max > 0 && count >= max) || verdict_flaps(core, s, core->at_ms) > 0;
+    return flaps && count > 0 ? falls->at_ms[count - 1] : 0;
 }
 
 int64_t finding_since_ms(const struct view *view, const struct finding *f)

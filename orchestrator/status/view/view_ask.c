@@ -50,11 +50,12 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
     uint32_t count = verdict_flaps(view->core, s, at_ms);
     if (count == 0)
         return false;
-    text_format(text, TEXT_SIZE,
-                _("it flaps: down %u times in %s; it counts as stable after %s without a failure"),
-                count,
-                text_from_duration(window, sizeof(window), service_settings(s)->flaps_window_ms),
-                text_from_duration(quiet, sizeof(quiet), service_settings(s)->flaps_window_ms / 2));
+    uint32_t divisor = count < service_settings(s)->flaps_max ? FLAPS_QUICK_DIVISOR : 2;
+    text_format(
+        text, TEXT_SIZE,
+        _("it flaps: down %u times in %s; it counts as stable after %s without a failure"), count,
+        text_from_duration(window, sizeof(window), service_settings(s)->flaps_window_ms),
+        text_from_duration(quiet, sizeof(quiet), service_settings(s)->flaps_window_ms / divisor));
     return true;
 }
 
