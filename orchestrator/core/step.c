@@ -18,6 +18,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -115,6 +116,7 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             continue;
         struct check *check = core_check(core, (int32_t)change->check);
         struct opinion *opinion = core_change_opinion(core, check, f->opinions.controller);
+        shared_cause_note_opinion(core, opinion, change);
         if (!opinion->is_known || opinion->state != change->state)
             opinion->since_ms = core->at_ms;
         if (opinion->attempts > 0 || change->attempts > 0)

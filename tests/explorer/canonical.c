@@ -97,7 +97,8 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
     s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_COMPARING
                       ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
                       : 0;
-    s->state_since_ms = s->back_ms = 0;
+    s->back_ms = 0;
+    s->state_since_ms = WORLD_START_MS; /* For rule 41, each outage has just begun. */
     if (!s->is_needed || s->verdict != STATE_CRITICAL) /* Rule 41 reads that. */
         s->verdict = STATE_OK;
     /* Without an active member, the verdict depends on whether it still waits for results. */

@@ -127,6 +127,8 @@ TEST(a_failure_during_maintenance_is_checked_again)
 static void fail_together(void)
 {
     begin();
+    service_settings(core_service(b.core, 0))->restart_window_ms = 10 * WINDOW_MS;
+    service_settings(core_service(b.core, 0))->restart_budget = 3;
     bench_ask(&b, VERB_PAUSE, "", "");
     fails(ON_N1, CAUSE_WRONG);
     fails(ON_N2, CAUSE_WRONG);
@@ -135,14 +137,53 @@ static void fail_together(void)
     bench_done(&b, ORDER_RESTART, "n2");
 }
 
-TEST(test_rule_40_a_restart_that_did_not_help_is_repeated_slowly)
+static void expect_test(int64_t pause_ms, int32_t member)
+{
+    uint32_t before = restarts(ON_N1) + restarts(ON_N2);
+    bench_wait(&b, pause_ms - 1);
+    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), before);
+    ck_assert(is_explained(RULE_ALIKE, "did not help"));
+    bench_wait(&b, 1);
+    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), before + 1);
+    bench_done(&b, ORDER_RESTART, draft.node_names[member]);
+}
+
+TEST(test_rule_40_tests_slow_down_and_leave_a_restart_for_the_cure)
 {
     fail_together();
-    bench_wait(&b, WINDOW_MS / 2 - 1);
-    ck_assert(restarts(ON_N1) == 0 && restarts(ON_N2) == 1);
-    ck_assert(is_explained(RULE_ALIKE, "the restart on n2 did not help"));
-    bench_wait(&b, 1);
-    ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1);
+    expect_test(20000, ON_N2);
+    expect_test(40000, ON_N2);
+    expect_test(80000, ON_N1);
+    expect_test(150000, ON_N1);
+    expect_test(310000, ON_N2);
+}
+
+TEST(a_standby_that_is_still_starting_is_left_alone)
+{
+    fail_together();
+    fails(ON_N2, CAUSE_REFUSED);
+    bench_wait(&b, WINDOW_MS);
+    ck_assert_uint_eq(restarts(ON_N2), 1);
+}
+
+TEST(a_sign_that_the_cause_has_ended_repeats_the_test, .rows = 3)
+{
+    enum { RECOVERY, SYMPTOM, UNRELATED_RECOVERY };
+    draft.services = 2;
+    draft.members[1][0] = 2;
+    fail_together();
+    expect_test(20000, ON_N2);
+    bench_wait(&b, _i == UNRELATED_RECOVERY ? ALIKE_MS : GRACE_MS);
+    if (_i == SYMPTOM) {
+        fails(ON_N1, CAUSE_HUNG);
+    } else {
+        fails(DATABASE, CAUSE_REFUSED);
+        passes(DATABASE);
+    }
+    ck_assert_uint_eq(restarts(ON_N2), 2);
+    fails(ON_N2, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N2), _i == UNRELATED_RECOVERY ? 2 : 3);
+    ck_assert_uint_eq(restarts(ON_N1), 0);
 }
 
 /* Otherwise it would end at the next review, which comes sooner on a restarted controller. */
@@ -255,6 +296,31 @@ TEST(dependencies_are_checked_first_unless_the_member_has_crashed, .rows = 3)
         fails(DATABASE, CAUSE_REFUSED);
     bench_wait(&b, 3000);
     ck_assert_uint_eq(restarts(ON_N1), _i != BACKEND);
+}
+
+TEST(a_dependency_explains_no_crash_and_no_later_failure, .rows = 8)
+{
+    bool is_crash = _i >= 4;
+    begin_with_database(_i);
+    fails(DATABASE, CAUSE_SILENT);
+    bench_wait(&b, is_crash ? 0 : ALIKE_MS);
+    fails(ON_N1, is_crash ? CAUSE_REFUSED : CAUSE_HUNG);
+    bench_wait(&b, is_crash ? 0 : 3000);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_member_that_exits_without_its_dependency_keeps_a_restart)
+{
+    begin_with_database(0);
+    fails(DATABASE, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_REFUSED);
+    fails(ON_N2, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, WINDOW_MS / 2);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+    passes(DATABASE);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(restarts(ON_N1), 2);
 }
 
 TEST(a_working_standby_acquits_the_dependency)

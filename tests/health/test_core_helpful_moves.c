@@ -31,15 +31,52 @@ static void leave_black_hole(void)
     hand_over("n1", "n2");
 }
 
-TEST(test_rule_42_a_check_through_the_address_moves_once, .rows = 2)
+static void expect_retry(int64_t pause_ms, const char *from, const char *to)
+{
+    bench_wait(&b, pause_ms - 1);
+    ck_assert(!leaves(from) && is_explained(RULE_ADDRESS_CHECK, "a move did not help"));
+    bench_wait(&b, 1);
+    hand_over(from, to);
+}
+
+TEST(test_rule_42_moves_slow_down_and_leave_one_for_a_failover, .rows = 2)
 {
     begin_with_page();
     core_service(b.core, 0)->failback_auto = false;
+    service_settings(core_service(b.core, 0))->moves_max = 4;
     spread_if(_i);
     leave_black_hole();
+    expect_retry(40000, "n2", "n1");
+    expect_retry(80000, "n1", "n2");
+    expect_retry(480000, "n2", "n1");
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+}
+
+static void fail_half_of_pages(void)
+{
+    struct opinion_change change = {
+        .check = PAGE, .text = "", .failing = FAILING_CLEARLY, .failing_percent = 50};
+    bench_take(&b, (struct fact){.kind = FACT_OPINIONS,
+                                 .opinions = {1, b.core->policy_index, &change, 1}});
+}
+
+TEST(a_share_or_a_service_with_data_moves_once, .rows = 3)
+{
+    enum { SHARE, SPREAD_SHARE, DATA };
+    begin_with_page();
+    core_service(b.core, 0)->failback_auto = false;
+    spread_if(_i == SPREAD_SHARE);
+    if (_i == DATA) {
+        leave_black_hole();
+        core_service(b.core, 0)->can_promote = true;
+    } else {
+        fail_half_of_pages();
+        bench_wait(&b, RETURN_MS);
+        ck_assert(bench_told(&b, EVENT_DECISION, "fails 50 % of requests"));
+        hand_over("n1", "n2");
+    }
     bench_wait(&b, 86400000);
-    ck_assert(bench_told(&b, EVENT_HOLD, "a move did not help"));
-    ck_assert(!leaves("n2") && restarts(ON_N1) == 0);
+    ck_assert(!leaves("n2") && is_explained(RULE_ADDRESS_CHECK, "is not repeated"));
     passes(PAGE);
     fails(PAGE, CAUSE_HUNG);
     bench_wait(&b, RETURN_MS);
@@ -104,6 +141,24 @@ TEST(test_rule_43_an_unmeasured_member_is_better_than_none, .rows = 2)
     ck_assert(!core_is_fit(b.core, ON_N2, NULL));
     lose("n1");
     hand_over("n1", "n2");
+}
+
+TEST(an_unmeasured_member_stands_in_for_one_without_restarts, .rows = 2)
+{
+    begin();
+    core_service(b.core, 0)->can_promote = _i;
+    bench_see(&b, 1, ON_N2, STATE_UNKNOWN, CAUSE_LOCAL);
+    fails(ON_N1, CAUSE_REFUSED);
+    for (int i = 0; i < 2; i++)
+        bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    ck_assert_int_eq(core_is_fit(b.core, ON_N2, NULL), !_i);
+    if (_i)
+        return;
+    hand_over("n1", "n2");
+    bench_wait(&b, service_settings(core_service(b.core, 0))->restart_window_ms);
+    bench_done(&b, ORDER_RESTART, "n1");
+    passes(ON_N1);
+    hand_over("n2", "n1");
 }
 
 TEST(a_measured_member_comes_first_even_if_it_is_not_ready, .rows = 2)

@@ -28,7 +28,9 @@ static bool is_judged(const struct whole *whole)
 static uint32_t error_percent(const struct whole_node *node, int32_t service)
 {
     bool runs = node != NULL && !node->is_down && node->services[service] == WHOLE_RUNS;
-    return runs ? whole_health_error_percent(node, service) : 100;
+    return runs && !node->whole->health->ailments[service].is_stuck[node->index]
+               ? whole_health_error_percent(node, service)
+               : 100;
 }
 
 /* Returns the same after a start or restart, if it needs one. */
@@ -47,7 +49,10 @@ void whole_clients_check_command(const struct whole_node *node, int32_t service,
     if (!is_judged(whole) || strcmp(verb, "restart") != 0 || node->services[service] != WHOLE_RUNS)
         return;
     struct whole_clients *c = &whole->health->clients;
-    if (error_percent(node, service) < SERVES_PERCENT)
+    bool *is_stuck = &whole->health->ailments[service].is_stuck[node->index];
+    if (*is_stuck)
+        *is_stuck = false;
+    else if (error_percent(node, service) < SERVES_PERCENT)
         sim_broken(whole->world, "NEVER-WORSE", "%s: s%d is restarted on %s, where it serves",
                    c->situation, service + 1, node->name);
     else if (++c->futile_restarts > c->terms.futile_restarts)

@@ -95,6 +95,8 @@ void whole_health_observe(const struct whole_controller *controller, const Ephor
     struct whole *whole = node->whole;
     const struct whole_ailments *a = &whole->health->ailments[service];
     uint32_t percent = application_error_percent(node, service, whole_node_holds(node, service));
+    if (a->is_stuck[node->index])
+        percent = 100;
     whole->health->clients.results[node->index]++;
     if (controller->id == 1 && node->index == 0)
         percent += a->link_error_percent;

@@ -9,12 +9,13 @@
 
 enum { POLICY_WITH_TYPO = 1 };
 
-struct whole_ailments { /* of one service; no restart cures them */
+struct whole_ailments { /* of one service; a restart cures only is_stuck */
     uint32_t error_percent[WHOLE_NODES];
     uint32_t load_error_percent;   /* These errors hit the member that has the clients. */
     uint32_t link_error_percent;   /* Only c1 gets these errors, and only from n1. */
     bool drops_large[WHOLE_NODES]; /* Real requests fail, and the member's small check passes. */
     bool is_unmeasured[WHOLE_NODES];
+    bool is_stuck[WHOLE_NODES];
     bool is_backend_down;
     bool has_cache; /* It still works without the service that it needs. */
     bool certificate_expires;

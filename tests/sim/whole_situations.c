@@ -163,6 +163,18 @@ static void run_backend(struct whole *whole, struct whole_node *holder)
     run_for(whole, 15, 15);
 }
 
+/* The members do not reconnect when their backend returns. */
+static void run_stuck(struct whole *whole, struct whole_node *holder)
+{
+    (void)holder;
+    ailments_of(whole)->is_backend_down = true;
+    run_for(whole, 5, 40);
+    ailments_of(whole)->is_backend_down = false;
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        ailments_of(whole)->is_stuck[n] = true;
+    run_for(whole, 1, 1);
+}
+
 static void choose_dependency(struct whole *whole)
 {
     whole->profile.nodes = whole->profile.services = whole->profile.vips = 2;
@@ -181,6 +193,20 @@ static void run_dependency(struct whole *whole, struct whole_node *holder)
     run_for(whole, 10, 20);
     set_all(whole, WHOLE_RUNS, false);
     run_for(whole, 15, 15);
+}
+
+/* The dependent service goes on serving, and then fails for a reason of its own. */
+static void run_own_failure(struct whole *whole, struct whole_node *holder)
+{
+    bool hangs = chance(whole, 50);
+    (void)holder;
+    whole->health->ailments[1].has_cache = true;
+    set_all(whole, WHOLE_DEAD, true);
+    run_for(whole, hangs ? 40 : 5, 45);
+    for (int32_t n = 0; n < whole->profile.nodes; n++)
+        whole->nodes[n].services[1] = hangs ? WHOLE_HUNG : WHOLE_DEAD;
+    run_for(whole, 15, 15);
+    set_all(whole, WHOLE_RUNS, false);
 }
 
 /* With the default timeout, a run can end long after the restart. */
@@ -308,19 +334,32 @@ static const struct situation {
     {"bad_members", choose_plain, run_bad_members, {0}},
     {"overload", choose_two, run_overload, {.futile_moves = 1}},
     {"bad_vantage", choose_plain, run_bad_vantage, {0}},
-    {"backend", choose_plain, run_backend, {.futile_restarts = 1}},
+    {"backend", choose_plain, run_backend, {.futile_restarts = 3}},
     {"dependency", choose_dependency, run_dependency, {0}},
     {"all_hang", choose_hang, run_all_hang, {0}},
     {"black_hole", choose_address_check, run_black_hole, {.help_s = 20}},
-    {"black_holes", choose_address_check, run_black_holes, {.futile_moves = 1}},
+    {"black_holes", choose_address_check, run_black_holes, {.futile_moves = 2}},
     {"link_returns", choose_link, run_link, {.futile_moves = 1}},
     {"dead_switch", choose_switch, run_switch, {.futile_moves = 1}},
     {"lossy_ssh", choose_lossy_ssh, run_lossy_ssh, {.futile_moves = 5, .lost_s = 15}},
 };
 
+/* A variant gets every second seed of its situation, so that recorded seeds keep their meaning. */
+static const struct {
+    void (*of)(struct whole *whole, struct whole_node *holder);
+    struct situation situation;
+} variants[] = {
+    {run_backend, {"stuck", choose_two, run_stuck, {.futile_restarts = 2, .help_s = 50}}},
+    {run_dependency, {"own_failure", choose_dependency, run_own_failure, {0}}},
+};
+
 static const struct situation *situation_of(const struct whole *whole)
 {
-    return &situations[whole->world->seed % (sizeof(situations) / sizeof(situations[0]))];
+    uint64_t seed = whole->world->seed, count = sizeof(situations) / sizeof(situations[0]);
+    for (size_t i = 0; i < sizeof(variants) / sizeof(variants[0]); i++)
+        if (variants[i].of == situations[seed % count].run && seed / count % 2 == 1)
+            return &variants[i].situation;
+    return &situations[seed % count];
 }
 
 void whole_situation_choose(struct whole *whole)

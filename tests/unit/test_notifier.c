@@ -353,6 +353,22 @@ TEST(what_flaps_is_told_once_and_when_it_has_settled)
     ck_assert_int_eq(last()->kind, NOTICE_RECOVERY);
 }
 
+TEST(a_failure_long_after_that_of_a_dependency_is_notified)
+{
+    enum { BATCH_ON_N2 = 2 };
+    struct core *core = play.feed.machine.core;
+    core_change_service(core, core_service(core, 1))->ties[0] =
+        (struct tie){DEPENDENCY_INHIBITED_BY, 0};
+    core_service(core, 1)->can_restart = true;
+    play_opinion(&play, 1, STATE_CRITICAL, "down");
+    play_opinion(&play, 0, STATE_CRITICAL, "down");
+    pass_and_deliver(AFTER_S + 60);
+    ck_assert_str_eq(last()->object, "web");
+    play_opinion(&play, BATCH_ON_N2, STATE_CRITICAL, "no queue");
+    pass_and_deliver(AFTER_S + 60);
+    ck_assert_ptr_nonnull(strstr(last()->object, "batch"));
+}
+
 /* And what was found before that was well again says nothing. */
 TEST(what_inhibited_by_another_service_waits_for_it)
 {

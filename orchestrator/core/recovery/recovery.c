@@ -286,7 +286,10 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
             s->back_ms = core->at_ms;
         if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL)
             stale_dependents(core, service);
+        bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
         s->verdict = (uint8_t)state;
+        if (has_recovered)
+            shared_cause_note_recovery(core, s->state_since_ms);
         s->state_since_ms = core->at_ms;
     }
     wake_by(s, site_watch(core, s));

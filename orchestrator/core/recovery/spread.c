@@ -78,6 +78,8 @@ static int32_t lightest(const struct core *core, int32_t service, int32_t vip, i
         bool is_ready = fit_is_ready(core, i);
         bool is_better = b == NULL || is_smaller(load, m, best_load, b) ||
                          (!is_smaller(best_load, b, load, m) && m->priority > b->priority);
+        if (b != NULL && fit_left_until_ms(core, i) != fit_left_until_ms(core, best))
+            is_better = fit_left_until_ms(core, i) < fit_left_until_ms(core, best);
         if (b != NULL && better_member_penalty(core, i) != better_member_penalty(core, best))
             is_better = better_member_penalty(core, i) < better_member_penalty(core, best);
         if (b != NULL && is_ready != fit_is_ready(core, best))
@@ -468,6 +470,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
         vip->has_moved_for_check = true;
         s->cause = RULE_ADDRESS_CHECK;
         s->from = dependency_member_on(core, vip->service, vip->holder);
+        address_check_note_left(core, s->from);
     }
     core->moves++;
     move_date(core, s);

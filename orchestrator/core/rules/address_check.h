@@ -1,6 +1,6 @@
 /* Rule 42. A check through a VIP may fail although the checks of its holder pass, as when the node
- * loses large packets. Only a move shows whether another node does better, so there is one, and no
- * further one until the check has passed. */
+ * loses large packets. Only a move shows whether another node does better, so there is one. It is
+ * repeated with growing pauses while no request succeeds. */
 #ifndef CORE_RULES_ADDRESS_CHECK_H
 #define CORE_RULES_ADDRESS_CHECK_H
 
@@ -21,6 +21,9 @@ bool address_check_holds(const struct core *core, const struct service *service,
 
 /* A service and its followers move by this rule. */
 void address_check_note_move(struct core *core, int32_t head);
+
+/* Puts this member behind all others that were left, so that repeated moves try each in turn. */
+void address_check_note_left(struct core *core, int32_t member);
 
 /* Describes the member that the last move has left with success, or returns NULL. No check shows
  * its defect while it is a standby. */

@@ -208,6 +208,17 @@ static bool decide_return(const struct core *core, int32_t service, struct rule_
 }
 
 /* The active member still serves, so the move is a planned one, within the limits of a failover. */
+static void decide_trial(const struct core *core, int32_t target, enum rule rule, const char *why,
+                         struct rule_trace *trace, struct decision *d)
+{
+    int32_t service = core_member(core, target)->service;
+    const struct service *s = core_service(core, service);
+    if (!move_limits_slow_down(core, s, trace, d) &&
+        may_move_as_planned(core, service, target, trace, d) &&
+        decide_may_leave(core, core_member(core, s->active)->node, trace, d))
+        decide_move(core, trace, d, rule, target, why);
+}
+
 static bool decide_better(const struct core *core, int32_t service, struct rule_trace *trace,
                           struct decision *d)
 {
@@ -219,11 +230,22 @@ static bool decide_better(const struct core *core, int32_t service, struct rule_
         best = better_member_find(core, s->active, trace, why);
     if (best == NONE || dependency_head(core, service) != service)
         return false;
-    if (!move_limits_slow_down(core, s, trace, d) &&
-        may_move_as_planned(core, service, best, trace, d) &&
-        decide_may_leave(core, core_member(core, s->active)->node, trace, d))
-        decide_move(core, trace, d, rule, best, why);
+    decide_trial(core, best, rule, why, trace, d);
     return true;
+}
+
+/* Rules 8 and 43: a last resort may not work at all, so it is left when the old holder does. */
+static void decide_unmeasured(const struct core *core, const struct service *s,
+                              struct rule_trace *trace, struct decision *d)
+{
+    int32_t origin = fit_find_origin(core, s);
+    char text[TEXT_SIZE];
+    verdict_explain_member(core, s->active, text);
+    if (origin != NONE && core_node_of(core, s->active)->reach == REACH_UP &&
+        core_is_fit(core, origin, NULL) && fit_is_ready(core, origin))
+        decide_trial(core, origin, RULE_BETTER_MEMBER, text, trace, d);
+    else
+        rule_decide(d, trace, RULE_UNKNOWN, "%s", text);
 }
 
 /* Rule 6: the active member's node is in maintenance. */
@@ -346,7 +368,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         return;
     }
     if (active->verdict == STATE_UNKNOWN) {
-        rule_decide(d, trace, RULE_UNKNOWN, "%s", verdict_explain_member(core, s->active, text));
+        decide_unmeasured(core, s, trace, d);
         return;
     }
     if (active->verdict != STATE_CRITICAL) {

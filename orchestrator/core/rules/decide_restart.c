@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
 
@@ -18,7 +19,7 @@ static bool has_elsewhere(const struct core *core, int32_t member)
     if (s->is_spread)
         return fit_best(core, service, member) != NONE;
     if (s->active != member)
-        return true;
+        return !shared_cause_tests_on(core, member) && fit_find_origin(core, s) != member;
     int32_t best = fit_best(core, head, core_service(core, head)->active);
     return best != NONE && (!site_is_other(core, best) ||
                             service_settings(core_service(core, head))->site_moves_max > 0);

@@ -83,8 +83,8 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
         newest == STATE_CRITICAL && check_vote(check) == STATE_CRITICAL &&
         !(core_member_more(core, m)->was_cut_off && may_be_of_network(change->cause));
     bool has_recovered = m->verdict <= STATE_WARNING && m->since_ms == core->at_ms;
-    /* Rule 40 compares the causes, too, also those of a member that has become UNKNOWN. */
-    if (m->verdict == STATE_CRITICAL || core_member_more(core, m)->shared_cause != RULE_NONE)
+    /* Rules 40 and 43 read the causes, too, also those of a member that has become UNKNOWN. */
+    if (m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN)
         stale_service(core, m->service);
     if (is_stale(core, m) && !core_member_more(core, m)->was_restarted &&
         (is_repeated || has_recovered)) {

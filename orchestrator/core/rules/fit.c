@@ -137,6 +137,29 @@ static bool lacks_holder(const struct core *core, const struct service *s)
            core_node_of(core, s->active)->reach == REACH_DOWN;
 }
 
+/* Returns until when this member is a failed holder that cannot be restarted, or 0. */
+static int64_t incurable_until_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (core->rules < RULES_HEALTH || m->verdict != STATE_CRITICAL || m->step != STEP_IDLE ||
+        s->run != RUN_EVERYWHERE || !core_is_active(core, member))
+        return 0;
+    int64_t next_ms = budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
+                                     service_settings(s)->restart_window_ms,
+                                     s->can_restart ? service_settings(s)->restart_budget : 0);
+    return next_ms > core->at_ms ? next_ms : 0;
+}
+
+/* As long as its budget lasts, a restart promises more than a member that is not measured. */
+static bool has_incurable_holder(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (incurable_until_ms(core, i) > 0)
+            return true;
+    return false;
+}
+
 /* A database that elects its primary has a check that only one member passes, and no commands. */
 static bool may_elect(const struct core *core, const struct service *s)
 {
@@ -174,16 +197,45 @@ static bool needs_result(const struct core *core, int32_t member)
     return may_elect(core, core_service(core, m->service)) && !m->had_peer;
 }
 
+bool fit_has_data(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    return s->can_promote || s->can_demote || replication_of(core, service) != NULL;
+}
+
+/* A result that is merely missing, as after the restart of a controller, has no cause. */
+static bool reports_cause(const struct core *core, const struct member *m)
+{
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+            if (check_has_power(core_check(core, i)) &&
+                core_opinion(core, core_check(core, i), seat)->cause != CAUSE_NONE)
+                return true;
+    return false;
+}
+
+int32_t fit_find_origin(const struct core *core, const struct service *s)
+{
+    if (core->rules < RULES_HEALTH || s->cause != RULE_MOVE || s->active == NONE ||
+        !fit_is_unmeasured(core, s->active))
+        return NONE;
+    const struct member *m = core_member(core, s->active);
+    return m->since_ms < s->since_ms && reports_cause(core, m) && s->from != s->active &&
+                   !fit_has_data(core, m->service)
+               ? s->from
+               : NONE;
+}
+
 /* Rule 43: an address on a member that may not work is no worse than none, but a promotion is. */
 static bool is_last_resort(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    bool has_data = s->can_promote || s->can_demote || replication_of(core, m->service) != NULL;
     bool moves_addresses =
         s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
     return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
-           !has_data && !needs_result(core, member) && moves_addresses && lacks_holder(core, s);
+           !fit_has_data(core, m->service) && !needs_result(core, member) && moves_addresses &&
+           (lacks_holder(core, s) || (m->is_known && has_incurable_holder(core, s)));
 }
 
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
@@ -315,6 +367,9 @@ int64_t fit_again_ms(const struct core *core, int32_t service)
         int64_t avoid_ms = avoided_until_ms(core, i);
         int64_t flap_ms = flaps_until_ms(core, i);
         int64_t left_ms = core_member_more(core, core_member(core, i))->left_until_ms;
+        int64_t curable_ms = incurable_until_ms(core, i); /* Rule 43 ends then. */
+        if (curable_ms > 0 && curable_ms < again_ms)
+            again_ms = curable_ms;
         if (left_ms > core->at_ms && left_ms < again_ms)
             again_ms = left_ms;
         if (avoid_ms == 0) /* as ready as the others */

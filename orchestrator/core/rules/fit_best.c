@@ -12,6 +12,12 @@ static bool runs_here(const struct core *core, int32_t member)
     return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
 }
 
+int64_t fit_left_until_ms(const struct core *core, int32_t member)
+{
+    int64_t until_ms = core_member_more(core, core_member(core, member))->left_until_ms;
+    return until_ms > core->at_ms ? until_ms : 0;
+}
+
 static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t site)
 {
     const struct member *x = core_member(core, a), *y = core_member(core, b);
@@ -26,6 +32,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
         return is_near;
     if (better_member_penalty(core, a) != better_member_penalty(core, b))
         return better_member_penalty(core, a) < better_member_penalty(core, b);
+    if (fit_left_until_ms(core, a) != fit_left_until_ms(core, b))
+        return fit_left_until_ms(core, a) < fit_left_until_ms(core, b);
     return x->priority > y->priority;
 }
 

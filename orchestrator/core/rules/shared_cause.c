@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -13,6 +14,9 @@
 
 /* The checks of a dependency that has crashed fail within this time, with the default timing. */
 enum { DEPENDENCY_CHECK_MS = 3000 };
+
+/* A process that exits without its dependency is seen to do so within this time. */
+enum { EXIT_MS = 5000 };
 
 static enum rule cause_of_member(const struct core *core, const struct member *m)
 {
@@ -89,8 +93,9 @@ static int64_t refuted_ms(const struct core *core, const struct member *m)
     return at_ms;
 }
 
-/* A standby is not left alone for a service of its own group, which may be waiting for it. */
-int32_t shared_cause_find_dependency(const struct core *core, int32_t member)
+/* A standby is not left alone for a service of its own group, which may be waiting for it. A member
+ * that went on serving for a while has shown that it works without the other service. */
+int32_t shared_cause_find_dependency(const struct core *core, int32_t member, int64_t failed_ms)
 {
     int32_t service = core_member(core, member)->service;
     const struct service *s = core_service(core, service);
@@ -98,18 +103,33 @@ int32_t shared_cause_find_dependency(const struct core *core, int32_t member)
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
         if (dependency_holds_actions(core, service, ties[t]) &&
             health_of_service(core, ties[t].other).serving == SERVING_NO &&
+            failed_ms < core_service(core, ties[t].other)->state_since_ms + ALIKE_MS &&
             (s->active == member ||
              dependency_head(core, ties[t].other) != dependency_head(core, service)))
             return ties[t].other;
     return NONE;
 }
 
+bool shared_cause_is_unrelated(const struct core *core, int32_t service, struct tie tie,
+                               int32_t check)
+{
+    const struct service *other = core_service(core, tie.other);
+    if (check == NONE || other->verdict != STATE_CRITICAL ||
+        !dependency_holds_actions(core, service, tie) ||
+        !check_has_power(core_check(core, check)) ||
+        check_vote(core_check(core, check)) != STATE_CRITICAL)
+        return false;
+    bool refuses = survey_views(core, check).by_cause[CAUSE_REFUSED] != 0;
+    return core_check(core, check)->since_ms >=
+           other->state_since_ms + (refuses ? EXIT_MS : ALIKE_MS);
+}
+
 static enum rule find_cause(const struct core *core, int32_t member)
 {
-    if (!fails_by_itself(core, member) ||
-        core->at_ms >= refuted_ms(core, core_member(core, member)))
+    const struct member *m = core_member(core, member);
+    if (!fails_by_itself(core, member) || core->at_ms >= refuted_ms(core, m))
         return RULE_NONE;
-    if (shared_cause_find_dependency(core, member) != NONE)
+    if (shared_cause_find_dependency(core, member, m->since_ms) != NONE)
         return RULE_DEPENDENCY;
     return has_alike(core, member) ? RULE_ALIKE : RULE_NONE;
 }
@@ -157,10 +177,106 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
 /* ---------------------------------------------------------------- rule 40: one restart as a test
  */
 
-/* Some causes leave the members in need of a restart when they end, so the test is repeated. */
-static bool awaits_test(const struct core *core, const struct service *s, int64_t pause_ms,
+/* Where nothing listens, a restart interrupts no client and is the only cure. */
+static bool is_refusing(const struct core *core, int32_t member)
+{
+    return symptom_of(core, core_member(core, member)) == CAUSE_REFUSED;
+}
+
+/* A standby that refuses connections may still be starting. */
+bool shared_cause_tests_on(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    return cause_of_member(core, m) == RULE_ALIKE && s->active != NONE &&
+           cause_of_member(core, core_member(core, s->active)) == RULE_ALIKE &&
+           service_settings(s)->restart_tries > 0 && !is_refusing(core, member);
+}
+
+struct restarts {
+    uint32_t tried, left;
+    int64_t refill_ms; /* when the budgets allow one more */
+};
+
+static void add_restarts(const struct core *core, const struct member *m, struct restarts *sum)
+{
+    const struct service_settings *settings = service_settings(core_service(core, m->service));
+    const struct member_more *more = core_member_more(core, m);
+    uint32_t used = budget_used(&more->restarts, core->at_ms, settings->restart_window_ms);
+    int64_t refill_ms =
+        budget_next_ms(&more->restarts, core->at_ms, settings->restart_window_ms, used);
+    sum->tried += more->tries;
+    sum->left += used < settings->restart_budget ? settings->restart_budget - used : 0;
+    if (refill_ms < sum->refill_ms)
+        sum->refill_ms = refill_ms;
+}
+
+static struct restarts count_tests(const struct core *core, const struct service *s)
+{
+    struct restarts sum = {.refill_ms = NEVER_MS};
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (cause_of_member(core, core_member(core, i)) == RULE_ALIKE)
+            add_restarts(core, core_member(core, i), &sum);
+    return sum;
+}
+
+/* The earlier tests prove nothing any more. The members may also recover without a restart. */
+static void forget_tests(struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (cause_of_member(core, core_member(core, i)) != RULE_ALIKE)
+            continue;
+        core_change_member(core, core_member(core, i))->tries = 0;
+        evidence_expire(core, i);
+    }
+    if (s->is_tied)
+        stale_tied(core);
+}
+
+void shared_cause_note_recovery(struct core *core, int64_t failed_ms)
+{
+    for (int32_t i = NONE; (i = stale_next_alike(core, i + 1)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        if (s->verdict == STATE_CRITICAL && s->state_since_ms < failed_ms + ALIKE_MS &&
+            failed_ms < s->state_since_ms + ALIKE_MS)
+            forget_tests(core, s);
+    }
+}
+
+/* A restart changes the symptom, too. One that keeps changing must not use up the budgets. */
+void shared_cause_note_opinion(struct core *core, const struct opinion *old,
+                               const struct opinion_change *change)
+{
+    const struct check *check = core_check(core, (int32_t)change->check);
+    if (check->scope != SCOPE_MEMBER || !check_has_power(check) || old->state != STATE_CRITICAL ||
+        change->state != STATE_CRITICAL || old->attempts > 0 || change->attempts > 0 ||
+        old->cause == change->cause || old->cause == CAUSE_REFUSED ||
+        change->cause == CAUSE_REFUSED)
+        return;
+    const struct member *m = core_member(core, check->target);
+    const struct service *s = core_service(core, m->service);
+    if (cause_of_member(core, m) != RULE_ALIKE || m->step != STEP_IDLE)
+        return;
+    struct restarts tests = count_tests(core, s);
+    if (tests.tried > 0 && tests.left > service_settings(s)->restart_budget)
+        forget_tests(core, s);
+}
+
+/* With the default window, the pauses are 20, 40, 80 and then 150 seconds. */
+static int64_t test_pause_ms(const struct service *s, uint32_t tried)
+{
+    int64_t window_ms = service_settings(s)->restart_window_ms;
+    return tried > 3 ? window_ms / 4 : (window_ms << tried) / 60;
+}
+
+/* Some causes leave the members in need of a restart when they end, so the test is repeated. The
+ * last restart of the budgets is kept for a sign that the cause has ended. */
+static bool awaits_test(const struct core *core, const struct service *s, bool refuses,
                         struct rule_trace *trace, struct decision *d)
 {
+    struct restarts tests = count_tests(core, s);
+    int64_t pause_ms =
+        refuses ? service_settings(s)->restart_window_ms / 20 : test_pause_ms(s, tests.tried);
     int64_t next_ms = core->at_ms;
     const char *tested = NULL;
     char wait[32];
@@ -168,7 +284,7 @@ static bool awaits_test(const struct core *core, const struct service *s, int64_
         const struct member *m = core_member(core, i);
         const struct member_more *more = core_member_more(core, m);
         int64_t again_ms = more->restarts.at_ms[0] + pause_ms;
-        if (more->shared_cause != RULE_ALIKE || more->tries == 0)
+        if (more->shared_cause != RULE_ALIKE)
             continue;
         if (m->step != STEP_IDLE) {
             rule_decide(d, trace, RULE_ALIKE,
@@ -176,7 +292,10 @@ static bool awaits_test(const struct core *core, const struct service *s, int64_
                         core_node_of(core, i)->name);
             return true;
         }
-        if (again_ms > next_ms) {
+        if (!refuses && tests.left == 1 && tests.refill_ms != NEVER_MS &&
+            tests.refill_ms > again_ms)
+            again_ms = tests.refill_ms;
+        if (more->tries > 0 && again_ms > next_ms) {
             next_ms = again_ms;
             tested = core_node_of(core, i)->name;
         }
@@ -191,11 +310,11 @@ static bool awaits_test(const struct core *core, const struct service *s, int64_
     return true;
 }
 
-/* The members take turns, and standbys come first. */
-static uint32_t turn_of(const struct core *core, int32_t member)
+/* The standbys take turns, and an active member follows when their budgets are spent. */
+static uint64_t turn_of(const struct core *core, int32_t member)
 {
-    return 2 * core_member_more(core, core_member(core, member))->tries +
-           core_is_active(core, member);
+    return (uint64_t)core_is_active(core, member) << 32 |
+           core_member_more(core, core_member(core, member))->tries;
 }
 
 static bool holds_alike(const struct core *core, int32_t member, struct rule_trace *trace,
@@ -203,16 +322,16 @@ static bool holds_alike(const struct core *core, int32_t member, struct rule_tra
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    /* Where nothing listens, a restart interrupts no client and is the only cure. */
-    bool refuses = symptom_of(core, m) == CAUSE_REFUSED;
+    bool refuses = is_refusing(core, member);
     if (refuses && core_member_more(core, m)->tries < service_settings(s)->restart_tries)
         return false;
-    if (awaits_test(core, s, service_settings(s)->restart_window_ms / (refuses ? 20 : 2), trace, d))
+    if (awaits_test(core, s, refuses, trace, d))
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *peer = core_member(core, i);
         if (cause_of_member(core, peer) != RULE_ALIKE || peer->verdict != STATE_CRITICAL ||
-            turn_of(core, i) >= turn_of(core, member) || !decide_can_restart(core, i))
+            turn_of(core, i) >= turn_of(core, member) || !decide_can_restart(core, i) ||
+            (refuses && !is_refusing(core, i)))
             continue;
         rule_decide(d, trace, RULE_ALIKE, "several members fail alike: %s is restarted first",
                     core_node_of(core, i)->name);
@@ -290,6 +409,22 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
+/* A dead process is started, because the dependency may only appear to be down. If it keeps
+ * exiting, its last restart is kept for the return of the dependency. */
+static bool may_start_anyway(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    struct restarts own = {.refill_ms = NEVER_MS};
+    if (!is_refusing(core, member))
+        return false;
+    add_restarts(core, m, &own);
+    if (own.tried == 0 || own.left != 1 || own.refill_ms == NEVER_MS ||
+        !decide_can_restart(core, member))
+        return true;
+    rule_wake(d, own.refill_ms);
+    return false;
+}
+
 bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
@@ -301,7 +436,9 @@ bool shared_cause_holds(const struct core *core, int32_t member, struct rule_tra
     if (cause != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
                (cause == RULE_ALIKE && holds_alike(core, member, trace, d));
-    int32_t needed = shared_cause_find_dependency(core, member);
+    if (may_start_anyway(core, member, d))
+        return false;
+    int32_t needed = shared_cause_find_dependency(core, member, m->since_ms);
     if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */
         d->rule = RULE_WAITING;
     else

@@ -10,6 +10,7 @@ enum mark {
     MARK_WORKING,
     MARK_HANDOVER,
     MARK_WAITING,
+    MARK_ALIKE,
     MARKS
 };
 
@@ -61,6 +62,11 @@ int32_t stale_next_busy(const struct core *core, int32_t service)
 int32_t stale_next_critical(const struct core *core, int32_t service)
 {
     return next_mark(core, MARK_CRITICAL, service);
+}
+
+int32_t stale_next_alike(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_ALIKE, service);
 }
 
 int32_t stale_next_working(const struct core *core, int32_t service)
@@ -250,6 +256,14 @@ void stale_behind(struct core *core, int32_t node)
     core->is_many_stale = core->is_fence_stale = true;
 }
 
+static bool has_alike_members(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member_more(core, core_member(core, i))->shared_cause == RULE_ALIKE)
+            return true;
+    return false;
+}
+
 void stale_note(struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -260,6 +274,7 @@ void stale_note(struct core *core, int32_t service)
     set_mark(core, MARK_WORKING, service, activity_has_commands(core, s));
     set_mark(core, MARK_HANDOVER, service, activity_is_handover(s));
     set_mark(core, MARK_WAITING, service, activity_awaits_turn(core, s));
+    set_mark(core, MARK_ALIKE, service, s->can_restart && has_alike_members(core, s));
 }
 
 /* Some may be due: all are looked at, and then none before the first of the others. */

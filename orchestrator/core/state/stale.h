@@ -46,6 +46,7 @@ int32_t stale_next_busy(const struct core *core, int32_t service);
 int32_t stale_next_working(const struct core *core, int32_t service); /* runs commands */
 int32_t stale_next_handover(const struct core *core, int32_t service);
 int32_t stale_next_waiting(const struct core *core, int32_t service); /* for its turn */
+int32_t stale_next_alike(const struct core *core, int32_t service);   /* under rule 40 */
 int32_t stale_next_critical(const struct core *core, int32_t service);
 
 #endif

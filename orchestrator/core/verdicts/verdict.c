@@ -12,6 +12,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
@@ -316,6 +317,8 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
     if (is_changed) {
         if (node->verdict == STATE_CRITICAL) {
             evidence_expire_node(core, i, true);
+            if (tally.state != STATE_UNKNOWN)
+                shared_cause_note_recovery(core, node->since_ms);
             common_cause_note_return(core, i);
         }
         core->critical_nodes -= node->verdict == STATE_CRITICAL;

@@ -64,7 +64,10 @@ static void add_service(struct slice_key *key, const struct core *core, const st
     memcpy(&s, from, sizeof(s));
     memcpy(&more, core_service_more(core, from), sizeof(more));
     s.name_at = s.settings_at = 0;
-    s.since_ms = s.state_since_ms = s.back_ms = s.placing_ms = 0;
+    s.since_ms = s.back_ms = s.placing_ms = 0;
+    s.state_since_ms = s.is_needed && s.verdict == STATE_CRITICAL
+                           ? unless_older(core, s.state_since_ms, ALIKE_MS)
+                           : 0;
     s.order = 0;
     s.has_more = false;
     if (s.phase == PHASE_STEADY && !s.is_stop_failed) {

@@ -1,6 +1,7 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -48,8 +49,8 @@ int32_t notify_check_of(const struct core *core, const struct object *o)
 
 /* The service that is down and on which this one hangs, or NONE. When that is well again, answers
  * of before say nothing: it goes on to be the cause until this one was found to be bad since. */
-static int32_t cause_of(const struct view *view, int32_t service, int64_t since_wall_ms,
-                        const struct observed *newest)
+static int32_t cause_of(const struct view *view, int32_t service, int32_t check,
+                        int64_t since_wall_ms, const struct observed *newest)
 {
     const struct tie *ties = core_service_more(view->core, core_service(view->core, service))->ties;
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
@@ -58,6 +59,7 @@ static int32_t cause_of(const struct view *view, int32_t service, int64_t since_
         bool is_over = newest == NULL || changed_ms <= since_wall_ms ||
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
         if (ties[t].kind == DEPENDENCY_INHIBITED_BY &&
+            !shared_cause_is_unrelated(view->core, service, ties[t], check) &&
             (view_service_fails(view->core, ties[t].other) || !is_over))
             return ties[t].other;
     }
@@ -86,7 +88,7 @@ static void find_reasons(const struct view *view, const struct finding *f,
     if (f->about.service == NONE || is_of_certificate)
         return;
     /* No result of a check will ever confirm a problem such as an expired address. */
-    problem->inhibited_by = cause_of(view, f->about.service, problem->since_wall_ms,
+    problem->inhibited_by = cause_of(view, f->about.service, f->check, problem->since_wall_ms,
                                      is_seen && f->check != NONE ? &newest : NULL);
     int32_t vip = f->kind == FINDING_SERVICE ? view_lost_vip(view->core, f->about.service) : NONE;
     int32_t holder = vip == NONE ? NONE : core_vip(view->core, vip)->holder;

@@ -222,7 +222,10 @@ static void find_services(struct view *view)
         enum state state = view_flaps(view, i, text) ? STATE_CRITICAL : view_service_state(view, i);
         if (state != STATE_OK && core->has_sources && !has_own_trouble(view, i))
             state = discovered_excuse_service(view, i, state);
-        if (state == STATE_OK)
+        /* A check that fails now and then is the problem itself. */
+        bool is_of_share = state == STATE_WARNING && !view->loss.is_lost &&
+                           core_service(core, i)->verdict == STATE_OK;
+        if (state == STATE_OK || is_of_share)
             continue;
         int32_t member = view->loss.is_lost ? NONE : view_failing_member(core, i);
         int32_t check = member == NONE ? NONE : find_failing_check(core, member);

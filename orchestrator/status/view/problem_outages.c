@@ -1,5 +1,6 @@
 /* Which outage explains a failure. One that has ended still does until the failure has been checked
  * again, or each repair would look like many new problems. */
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/view/problem_links.h"
 
@@ -133,7 +134,8 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
     struct object about = OBJECT_NONE;
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
         const struct service *other = core_service(l->core, ties[t].other);
-        if (ties[t].kind == DEPENDENCY_AFTER || ties[t].kind == DEPENDENCY_APART)
+        if (ties[t].kind == DEPENDENCY_AFTER || ties[t].kind == DEPENDENCY_APART ||
+            shared_cause_is_unrelated(l->core, service, ties[t], symptom.check))
             continue;
         bool is_down = view_service_fails(l->core, ties[t].other);
         if (is_down && !is_older(symptom, other->state_since_ms))

@@ -3,6 +3,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/view/leaderless.h"
 #include "orchestrator/status/view/view.h"
 
@@ -10,8 +11,9 @@
 
 enum state view_service_state(const struct view *view, int32_t service)
 {
+    enum state verdict = (enum state)core_service(view->core, service)->verdict;
     return view->loss.is_lost ? leaderless_state(view, service)
-                              : (enum state)core_service(view->core, service)->verdict;
+                              : health_state(health_of_service(view->core, service), verdict);
 }
 
 int64_t view_service_since(const struct view *view, int32_t service)
