@@ -17,7 +17,8 @@ static Ephor__Cause cause_of_reason(const char *reason)
         {"resolve", EPHOR__CAUSE__CAUSE_NAME},    {"certificate", EPHOR__CAUSE__CAUSE_CERTIFICATE},
         {"nobody", EPHOR__CAUSE__CAUSE_SILENT},   {"stale", EPHOR__CAUSE__CAUSE_SILENT},
         {"agent", EPHOR__CAUSE__CAUSE_WRONG},     {"role", EPHOR__CAUSE__CAUSE_WRONG},
-        {"loss", EPHOR__CAUSE__CAUSE_LOSS},
+        {"loss", EPHOR__CAUSE__CAUSE_LOSS},       {"refusal", EPHOR__CAUSE__CAUSE_WRONG},
+        {"protocol", EPHOR__CAUSE__CAUSE_WRONG},
     };
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++)
         if (strcmp(reason, causes[i].reason) == 0)

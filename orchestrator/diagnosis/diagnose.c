@@ -7,6 +7,7 @@
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
@@ -329,7 +330,7 @@ void diagnose_check(const struct core *core, int32_t i, struct diagnosis *diagno
     struct check_views sight = survey_views(core, i);
     struct concern concern = {.check = i, .node = survey_node(core, check)};
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    if (core_check_more(core, check)->partial.is_raised) {
+    if (partial_leads(core, check)) {
         diagnose_partial(core, &concern, diagnosis);
         return;
     }

@@ -218,6 +218,10 @@ static void next_for_wrong(const struct core *core, const struct concern *concer
         diagnose_add(next,
                      "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
                      where, core_check_id(core, check));
+    else if (check != NULL && check->verdict == STATE_UNKNOWN)
+        diagnose_add(
+            next, "test whether %s serves its clients; if so, correct the login and settings of %s",
+            where, core_check_id(core, check));
     else
         diagnose_add(next, "on %s, read the log of the service; it answers, so the network works",
                      where);

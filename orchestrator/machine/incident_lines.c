@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/partial.h"
 
 static bool spreads_address(const struct core *core, const struct service *s, enum vip_phase phase)
 {
@@ -51,8 +52,10 @@ static const char *explain(const struct core *core, const struct service *s, str
             text_format(text, LINE_SIZE, "clients cannot reach %s", core_vip(core, i)->address);
     if (health.check != NONE) {
         const struct check *check = core_check(core, health.check);
+        char share[TEXT_SIZE];
         text_format(text, LINE_SIZE, "check %s: %s", core_check_id(core, check),
-                    core_check_more(core, check)->text);
+                    partial_leads(core, check) ? partial_write_text(core, check, share)
+                                               : core_check_more(core, check)->text);
     }
     return text;
 }

@@ -186,6 +186,77 @@ TEST(errors_that_follow_the_service_do_not_move_it_back)
     ck_assert(leaves("n2"));
 }
 
+TEST(errors_that_begin_later_move_it_back_once)
+{
+    begin();
+    leave_n1();
+    bench_wait(&b, 60000);
+    core_change_service(b.core, core_service(b.core, 0))->moves.count = 0;
+    report(1, 0, FAILING_SUSPECT, 0);
+    report(1, 1, FAILING_CLEARLY, 30);
+    hand_over("n2", "n1");
+    report(1, 1, FAILING_NOT, 0);
+    bench_wait(&b, 60000);
+    report(1, 0, FAILING_CLEARLY, 30);
+    ck_assert(!leaves("n1"));
+}
+
+static bool restarts(const char *node)
+{
+    return bench_order(&b, ORDER_RESTART, node) != 0;
+}
+
+TEST(a_member_that_fails_most_requests_is_restarted_ever_more_rarely)
+{
+    draft.run = RUN_ACTIVE;
+    begin();
+    int64_t pause_ms = service_settings(core_service(b.core, 0))->restart_window_ms / 2;
+    report(1, 0, FAILING_PARTLY, 70);
+    report(1, 0, FAILING_CLEARLY, 40);
+    ck_assert(!restarts("n1"));
+    report(1, 0, FAILING_CLEARLY, 70);
+    for (int i = 0; i < 3; i++) {
+        bench_done(&b, ORDER_RESTART, "n1");
+        bench_wait(&b, (pause_ms << i) - 1000);
+        ck_assert(!restarts("n1"));
+        bench_wait(&b, 1000);
+    }
+    bench_done(&b, ORDER_RESTART, "n1");
+    report(1, 0, FAILING_NOT, 0);
+    bench_wait(&b, pause_ms - 1000);
+    report(1, 0, FAILING_CLEARLY, 70);
+    ck_assert(restarts("n1"));
+}
+
+TEST(members_that_fail_most_requests_alike_are_not_restarted)
+{
+    begin();
+    report(1, 1, FAILING_PARTLY, 60);
+    report(1, 0, FAILING_CLEARLY, 70);
+    report(1, 1, FAILING_CLEARLY, 70);
+    ck_assert(!restarts("n1") && !restarts("n2"));
+}
+
+TEST(a_member_is_left_before_its_restart)
+{
+    begin();
+    report(1, 0, FAILING_CLEARLY, 70);
+    ck_assert(!restarts("n1"));
+    hand_over("n1", "n2");
+    ck_assert(restarts("n1"));
+}
+
+TEST(a_member_is_restarted_if_no_move_is_left_unless_paused, .rows = 2)
+{
+    begin();
+    core_change_service(b.core, core_service(b.core, 0))->moves =
+        (struct budget){{b.at_ms, b.at_ms}, 2};
+    if (_i == 1)
+        bench_ask(&b, VERB_PAUSE, "", "");
+    report(1, 0, FAILING_CLEARLY, 70);
+    ck_assert_int_eq(restarts("n1"), _i == 0);
+}
+
 TEST(a_failback_waits_twice_as_long_each_time)
 {
     draft.failback_auto = true;
@@ -205,7 +276,7 @@ static void spread(struct core *core)
     core_service(core, 0)->is_spread = true;
 }
 
-TEST(an_active_active_member_loses_its_address_for_a_while)
+static void begin_spread(void)
 {
     draft.adjust = spread;
     draft.vip[draft.vips++] = (struct draft_vip){"back", "10.0.0.2", "eth0", 0};
@@ -216,6 +287,20 @@ TEST(an_active_active_member_loses_its_address_for_a_while)
     }
     bench_done(&b, ORDER_HOLD, "n1");
     bench_done(&b, ORDER_HOLD, "n2");
+}
+
+TEST(later_errors_return_an_address_to_a_repaired_member)
+{
+    begin_spread();
+    leave_n1();
+    bench_wait(&b, 60000);
+    report(1, 1, FAILING_CLEARLY, 30);
+    ck_assert(leaves("n2"));
+}
+
+TEST(an_active_active_member_loses_its_address_for_a_while)
+{
+    begin_spread();
     leave_n1();
     bench_wait(&b, MOVES_WINDOW_MS - 1);
     ck_assert(!leaves("n2"));

@@ -1,4 +1,5 @@
 /* What people and programs see of partial failures. */
+#include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/status/public/public_status.h"
 #include "orchestrator/status/view/findings.h"
 #include "tests/harness/harness.h"
@@ -29,14 +30,18 @@ static uint32_t first_check(enum scope scope)
 
 static void report(uint32_t check, enum state state, uint32_t percent, enum cause cause)
 {
-    static char error[] = "HTTP 500";
+    static char error[] = "HTTP 500", warning[] = "it expires";
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Opinions opinions = EPHOR__OPINIONS__INIT;
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT, *changes[] = {&change};
     change.check = check;
     change.state = (Ephor__State)state;
     change.cause = state != STATE_CRITICAL ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_SILENT;
-    change.failing = FAILING_PARTLY;
+    if (state == STATE_WARNING) {
+        change.cause = EPHOR__CAUSE__CAUSE_CERTIFICATE;
+        change.text = warning;
+    }
+    change.failing = percent >= 50 ? FAILING_CLEARLY : FAILING_PARTLY;
     change.failing_percent = percent;
     change.failure_cause = cause;
     if (cause == CAUSE_WRONG)
@@ -100,6 +105,37 @@ TEST(another_warning_does_not_hide_the_share)
 {
     report(0, STATE_WARNING, 31, CAUSE_WRONG);
     assert_one_problem("web/n1/http", "fails 31 % of requests");
+}
+
+static struct problem problem_of(int32_t check)
+{
+    struct view view;
+    struct problem problem = {.state = STATE_OK};
+    view_open(&view, &play);
+    for (uint32_t i = 0; i < view.problem_total; i++)
+        if (view.findings[i].check == check)
+            finding_describe(&view, &view.findings[i], &problem);
+    view_close(&view);
+    return problem;
+}
+
+TEST(failed_requests_come_before_a_certificate)
+{
+    report(0, STATE_WARNING, 0, CAUSE_NONE);
+    int64_t known_ms = check_news_ms(play.feed.machine.core, 0);
+    report(0, STATE_WARNING, 33, CAUSE_WRONG);
+    assert_one_problem("web/n1/http", "fails 33 % of requests, n2 none: HTTP 500; it expires");
+    ck_assert_int_eq(problem_of(0).diagnosis.kind, DIAGNOSIS_WRONG);
+    ck_assert_int_gt(check_news_ms(play.feed.machine.core, 0), known_ms);
+}
+
+TEST(a_high_share_is_critical_only_on_the_active_member, .rows = 2)
+{
+    enum state state = _i == 0 ? STATE_OK : STATE_WARNING;
+    report(1, state, 52, CAUSE_WRONG);
+    report(0, state, 52, CAUSE_WRONG);
+    ck_assert_int_eq(problem_of(0).state, STATE_CRITICAL);
+    ck_assert_int_eq(problem_of(1).state, STATE_WARNING);
 }
 
 TEST(a_node_that_flaps_is_one_problem_whether_up_or_down)

@@ -397,6 +397,13 @@ TEST(controller_that_cannot_ask_is_ill)
     ASSERT_CONTROLLER(2, NONE, "");
 }
 
+TEST(a_rejected_check_points_to_its_login)
+{
+    all_see(0, STATE_UNKNOWN, CAUSE_WRONG);
+    ASSERT_CHECK(0, WRONG, "c1, c2 and c3");
+    ck_assert_ptr_nonnull(strstr(d.next, "the login and settings of web/n1/http"));
+}
+
 TEST(when_all_are_blind_nobody_sees)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)

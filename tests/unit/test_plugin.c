@@ -238,6 +238,7 @@ TEST(causes_from_what_plugins_print)
          EPHOR__CAUSE__CAUSE_SLOW},
         {2, "", "CRITICAL - load average: 90.1\nConnection refused", EPHOR__CAUSE__CAUSE_WRONG},
         {2, "body", "HTTP 200, but 'refused' is not in the body", EPHOR__CAUSE__CAUSE_WRONG},
+        {3, "refusal", "HTTP 401", EPHOR__CAUSE__CAUSE_WRONG},
         {3, "not-found", "no such program", EPHOR__CAUSE__CAUSE_LOCAL},
         {3, "", "UNKNOWN: usage", EPHOR__CAUSE__CAUSE_WRONG},
     };

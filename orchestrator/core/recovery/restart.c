@@ -8,12 +8,15 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/rejoin.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
@@ -30,7 +33,9 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
     const struct service *s = core_service(core, m->service);
     char name[ID_SIZE], text[TEXT_SIZE], of[40] = ", since no other member is fit";
     struct member_more *more = core_change_member(core, m);
-    more->tries++;
+    int32_t partly =
+        m->verdict == STATE_CRITICAL ? NONE : better_member_find_own_fault(core, member);
+    more->tries += partly == NONE;
     if (more->tries <= service_settings(s)->restart_tries)
         text_format(of, sizeof(of), " of %u", service_settings(s)->restart_tries);
     budget_spend(&more->restarts, core->at_ms);
@@ -40,9 +45,16 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
     else
         step_set(core, m, STEP_RESTARTING,
                  (int64_t)service_settings(s)->restart_timeout_ms + ORDER_SLACK_MS);
-    journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
-                "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
-                RULE_RESTART_FIRST, more->tries, of, verdict_explain_member(core, member, text));
+    if (partly != NONE)
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
+                    "%srestart it (rule %d), because check %s %s", s->is_observed ? "would " : "",
+                    RULE_RESTART_FIRST, core_check_name(core, core_check(core, partly)),
+                    partial_write_share(core, core_check(core, partly), text));
+    else
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
+                    "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
+                    RULE_RESTART_FIRST, more->tries, of,
+                    verdict_explain_member(core, member, text));
     if (!s->is_observed)
         journal_mark(effects, DECIDED_RESTART);
 }
@@ -57,12 +69,17 @@ static void end_restart(struct core *core, int32_t member, enum severity severit
 
 static void end_cured(struct core *core, int32_t member, struct effects *effects)
 {
-    end_restart(core, member, SEVERITY_INFO, "works again after the restart", effects);
+    bool has_share = health_of_member(core, member).serving == SERVING_PARTLY;
+    end_restart(core, member, SEVERITY_INFO,
+                has_share ? "answers after the restart; its errors are still being counted"
+                          : "works again after the restart",
+                effects);
     evidence_note_cure(core, member);
 }
 
 /* A member that an operator restarts may have worked all along, so its verdict proves nothing yet.
- * It gets the whole grace, lest a slow start count as a new failure. Only the rules count tries. */
+ * It gets the whole grace, lest a slow start count as a new failure. The same holds for one that
+ * fails only partly. Neither restart counts as a try. */
 static bool is_verdict_from_before(const struct core *core, const struct member *m)
 {
     int64_t grace_ms = service_settings(core_service(core, m->service))->restart_grace_ms;

@@ -5,11 +5,13 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/partial.h"
+#include "orchestrator/core/verdicts/window.h"
 
 enum {
     LEAVE_PERCENT = 10,   /* Less is not worth the interruption of a move. */
     SUSPECT_PERCENT = 15, /* A lower figure of a standby, or a mere suspicion, may be luck. */
     BETTER_FACTOR = 3,
+    ONSET_MS = 700000, /* Divided by the percentage, this is the time to notice a share. */
 };
 
 struct share {
@@ -63,6 +65,24 @@ static bool was_left(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->left_until_ms > core->at_ms;
 }
 
+/* Errors that come with the load begin right after the move. Later ones are worth one return. The
+ * checks of a member that rule 42 has left do not show whether it was repaired. */
+static bool may_return(const struct core *core, int32_t member, int32_t left)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    const struct member_more *more = core_member_more(core, core_member(core, left));
+    struct share share = share_of(core, member);
+    bool was_compared = s->is_spread ? s->cause != RULE_ADDRESS_CHECK
+                                     : s->cause == RULE_BETTER_MEMBER && s->from == left;
+    if (!was_compared || share.proven == 0 || was_left(core, member) ||
+        share_of(core, left).has_figure)
+        return false;
+    int64_t left_ms = more->left_until_ms -
+                      ((int64_t)service_settings(s)->moves_window_ms << more->left_doublings);
+    return core_check_more(core, core_check(core, share.check))->partial.since_ms >
+           left_ms + ONSET_MS / share.proven;
+}
+
 static bool is_clearly_better(const struct core *core, int32_t member, uint32_t percent)
 {
     return BETTER_FACTOR * share_of(core, member).possible <= percent &&
@@ -86,9 +106,11 @@ static int32_t find_best(const struct core *core, int32_t member, uint32_t perce
     const struct service *s = core_service(core, core_member(core, member)->service);
     int32_t best = NONE, count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (i == member || !is_clearly_better(core, i, percent))
+        /* A repaired member stays suspect for a while, which must not delay the return. */
+        bool returns = was_left(core, i) && may_return(core, member, i);
+        if (i == member || !is_clearly_better(core, i, returns ? 100 : percent))
             continue;
-        if (was_left(core, i)) {
+        if (was_left(core, i) && !returns) {
             rule_pass(trace, RULE_BETTER_MEMBER, "%s failed in the same way while it was active",
                       core_node_of(core, i)->name);
             continue;
@@ -117,6 +139,34 @@ int32_t better_member_find(const struct core *core, int32_t member, struct rule_
     if (best == NONE)
         rule_pass(trace, RULE_BETTER_MEMBER, "%s, but a move is not known to help", why);
     return best;
+}
+
+/* A ping shows a bad link even if it has no `failover`. */
+static bool fails_alike(const struct core *core, int32_t first, uint32_t percent)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if ((check_has_power(check) || check->is_ping) &&
+            BETTER_FACTOR * (uint32_t)core_check_more(core, check)->failing_percent > percent)
+            return true;
+    }
+    return false;
+}
+
+int32_t better_member_find_own_fault(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct share share = {.check = NONE};
+    add_checks(core, m->checks, &share);
+    if (share.proven < WINDOW_MOST_PERCENT ||
+        fails_alike(core, core_node(core, m->node)->checks, share.proven))
+        return NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != member && s->run == RUN_EVERYWHERE &&
+            fails_alike(core, core_member(core, i)->checks, share.proven))
+            return NONE;
+    return share.check;
 }
 
 /* A member that is to be left comes last, so that an address which it releases does not return to

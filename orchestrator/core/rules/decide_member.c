@@ -4,8 +4,11 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -64,6 +67,54 @@ static bool is_outdated(const struct core *core, const struct member *m, struct 
     return true;
 }
 
+/* A planned move costs clients less than a restart, and a standby may be needed for a failover. */
+static bool awaits_move(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct service *head = core_service(core, dependency_head(core, m->service));
+    struct decision unused = {.wake_ms = NEVER_MS};
+    char why[LINE_SIZE];
+    if (head->phase != PHASE_STEADY || (!s->is_spread && s->active == NONE))
+        return true;
+    if (!s->is_spread && s->active != member)
+        return core_member(core, s->active)->verdict == STATE_CRITICAL;
+    int32_t leaving = s->is_spread ? NONE : head->active;
+    for (int32_t i = s->vips; i != NONE && s->is_spread; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->holder == m->node)
+            leaving = member;
+    return leaving != NONE && better_member_find(core, leaving, NULL, why) != NONE &&
+           !move_limits_slow_down(core, head, NULL, &unused);
+}
+
+/* If the share has outlasted a restart, the pause grows with its age, and so doubles each time. */
+static int64_t next_restart_ms(const struct core *core, const struct member *m, int32_t check)
+{
+    const struct budget *restarts = &core_member_more(core, m)->restarts;
+    int64_t age_ms =
+        restarts->at_ms[0] - core_check_more(core, core_check(core, check))->partial.since_ms;
+    int64_t window_ms = service_settings(core_service(core, m->service))->restart_window_ms;
+    return restarts->count == 0 || age_ms < 0 ? 0 : restarts->at_ms[0] + window_ms / 2 + age_ms;
+}
+
+static void decide_partly_failing(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    int32_t check = better_member_find_own_fault(core, member);
+    char text[LINE_SIZE];
+    if (check == NONE || decide_restart_obstacle(core, member, d, text) != NULL ||
+        shared_cause_find_dependency(core, member) != NONE)
+        return;
+    if (next_restart_ms(core, m, check) > core->at_ms) {
+        rule_wake(d, next_restart_ms(core, m, check));
+    } else if (!awaits_move(core, member) && decide_is_automatic(core, m->service, NULL, d) &&
+               command_limit_has_room(core, m->node, NULL, d)) {
+        d->rule = RULE_RESTART_FIRST;
+        d->acts = true;
+        d->target = member;
+    }
+}
+
 void decide_member(const struct core *core, int32_t member, struct rule_trace *trace,
                    struct decision *d)
 {
@@ -83,6 +134,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
             rule_decide(d, trace, d->rule, "%s is %s%s%s", core_node_of(core, member)->name,
                         _(state_name(m->verdict)), is_unknown ? _(", because ") : "",
                         is_unknown ? verdict_explain_member(core, member, evidence) : "");
+        if (m->verdict == STATE_WARNING)
+            decide_partly_failing(core, member, d);
         return;
     }
     if (!decide_is_automatic(core, m->service, trace, d) || is_outdated(core, m, trace, d))

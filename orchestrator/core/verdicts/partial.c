@@ -21,6 +21,24 @@ void partial_take_opinion(struct core *core, struct check *check, struct opinion
     text_copy(partial->failure, FAILURE_SIZE, change->failure == NULL ? "" : change->failure);
 }
 
+bool partial_leads(const struct core *core, const struct check *check)
+{
+    return core_check_more(core, check)->failing_percent > 0 && check_vote(check) == STATE_WARNING;
+}
+
+static bool is_urgent(const struct check_more *more)
+{
+    return more->partial.failing == FAILING_CLEARLY && more->failing_percent >= URGENT_PERCENT;
+}
+
+bool partial_is_only_urgency(const struct core *core, const struct check *check)
+{
+    for (uint32_t seat = 1; check->said >> seat != 0; seat++)
+        if (core_opinion(core, check, seat)->is_urgent)
+            return false;
+    return check->is_urgent && is_urgent(core_check_more(core, check));
+}
+
 bool partial_has_begun(const struct core *core, const struct check *check)
 {
     const struct check_more *more = core_check_more(core, check);
@@ -100,17 +118,22 @@ const char *partial_write_share(const struct core *core, const struct check *che
     return text;
 }
 
+const char *partial_write_text(const struct core *core, const struct check *check,
+                               char text[TEXT_SIZE])
+{
+    const char *failure = core_check_more(core, check)->partial.failure;
+    char share[TEXT_SIZE];
+    text_format_words(text, TEXT_SIZE, "%s%s%s", partial_write_share(core, check, share),
+                      failure[0] == '\0' ? "" : ": ", failure);
+    return text;
+}
+
 static void raise_verdict(struct core *core, struct check *check, struct check_more *more)
 {
-    const char *failure = more->partial.failure;
-    char share[TEXT_SIZE];
-    check->is_urgent =
-        more->partial.failing == FAILING_CLEARLY && more->failing_percent >= URGENT_PERCENT;
-    check->verdict = check->is_urgent ? STATE_CRITICAL : STATE_WARNING;
+    check->verdict = STATE_WARNING;
     check_clear_text(more);
     more->resource = RESOURCE_NONE;
-    text_format_words(more->text, TEXT_SIZE, "%s%s%s", partial_write_share(core, check, share),
-                      failure[0] == '\0' ? "" : ": ", failure);
+    partial_write_text(core, check, more->text);
 }
 
 void partial_raise(struct core *core, int32_t i, uint32_t needed)
@@ -136,4 +159,8 @@ void partial_raise(struct core *core, int32_t i, uint32_t needed)
     more->partial.is_raised = percent > 0 && check->verdict == STATE_OK;
     if (more->partial.is_raised)
         raise_verdict(core, check, more);
+    if (check->verdict == STATE_WARNING && is_urgent(more)) {
+        check->verdict = STATE_CRITICAL;
+        check->is_urgent = true;
+    }
 }

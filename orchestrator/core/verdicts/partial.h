@@ -19,6 +19,12 @@ bool partial_lower(struct core *core, struct check *check);
 /* Finds the share that `needed` vantage points reach, and raises the verdict accordingly. */
 void partial_raise(struct core *core, int32_t check, uint32_t needed);
 
+/* Is the share the worst that this check reports for clients? It then comes before any warning. */
+bool partial_leads(const struct core *core, const struct check *check);
+
+/* Is this check critical only because of its share? */
+bool partial_is_only_urgency(const struct core *core, const struct check *check);
+
 /* Has the last fact given this check a share? */
 bool partial_has_begun(const struct core *core, const struct check *check);
 
@@ -28,5 +34,9 @@ enum state partial_plain_vote(const struct core *core, const struct check *check
 /* Writes "fails 31 % of requests" or "loses 30 % of its packets". */
 const char *partial_write_share(const struct core *core, const struct check *check,
                                 char text[TEXT_SIZE]);
+
+/* Writes the same, followed by the output of a recent failure. */
+const char *partial_write_text(const struct core *core, const struct check *check,
+                               char text[TEXT_SIZE]);
 
 #endif

@@ -152,12 +152,14 @@ static void follow_share(struct window *w, bool has_failed, bool has_filled)
     }
     uint8_t percent = percent_of(w, f);
     bool is_far = percent >= w->percent + PERCENT_STEP || percent + PERCENT_STEP <= w->percent;
+    bool gets_most =
+        w->percent < WINDOW_MOST_PERCENT && percent >= WINDOW_MOST_PERCENT + PERCENT_STEP / 4;
     bool is_fading = f.newest >= CALM_MIN / 2 && is_calm(w, f) && w->percent >= FADING_PERCENT;
     bool gets_clear =
         w->failing == FAILING_PARTLY && w->wanted == 0 && f.count >= CLEAR_FAILURES && !is_fading;
     if (gets_clear || is_fading)
         w->failing = is_fading ? FAILING_PARTLY : FAILING_CLEARLY;
-    if (gets_clear || has_filled || (has_failed && is_far))
+    if (gets_clear || has_filled || (has_failed && (is_far || gets_most)))
         w->percent = percent;
 }
 

@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { WINDOW_MOST_PERCENT = 55 }; /* Such a figure hardly arises if most requests succeed. */
+
 enum sample_weight {
     SAMPLE_ALONE,  /* A verdict needs the retries of this controller. */
     SAMPLE_ALERTS, /* A failure makes the other controllers run the check. */

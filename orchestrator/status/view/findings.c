@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/status/fleet/discovered.h"
@@ -28,6 +29,13 @@
 static void *grow(void *array, uint32_t count, size_t size)
 {
     return (count & (count - 1)) != 0 ? array : realloc(array, (count == 0 ? 1 : 2 * count) * size);
+}
+
+/* A standby that fails most requests is no worse than one that is down. */
+static bool is_share_of_standby(const struct core *core, const struct check *check)
+{
+    return check->scope == SCOPE_MEMBER && check_has_power(check) &&
+           !core_is_active(core, check->target) && partial_is_only_urgency(core, check);
 }
 
 int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
@@ -47,6 +55,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
     if (named != NULL && (!check_has_power(named) || named->is_urgent) &&
         state_is_worse((enum state)named->verdict, state))
         state = (enum state)named->verdict; /* the core caps it at warning */
+    if (named != NULL && kind != FINDING_SERVICE && is_share_of_standby(view->core, named))
+        state = STATE_WARNING;
     bool is_down = kind == FINDING_SERVICE && view_service_fails(view->core, about.service);
     list[view->problem_total] = (struct finding){
         .kind = kind,

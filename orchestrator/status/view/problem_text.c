@@ -6,6 +6,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/status/view/policy_blame.h"
@@ -33,7 +34,7 @@ static void append(struct problem *problem, const char *text)
 
 static bool is_partial(const struct core *core, int32_t check)
 {
-    return core_check_more(core, core_check(core, check))->partial.is_raised;
+    return partial_leads(core, core_check(core, check));
 }
 
 /* Many plugins begin with their state, which the problem already shows. */
@@ -413,17 +414,23 @@ static void describe_check(const struct view *view, const struct finding *f,
     view_diagnose_check(view, f->about.check, &problem->diagnosis);
     if (f->kind == FINDING_DISSENT)
         set_text(problem, "%s", diagnosis_help(problem->diagnosis.kind));
+    else if (is_partial(view->core, f->check))
+        set_text(problem, "%s",
+                 partial_write_text(view->core, core_check(view->core, f->check), output));
     else
         set_text(problem, "%s", write_output(view, f->check, output));
 }
 
-/* An outage or another warning of the same check does not hide the figure. */
-static void append_share(const struct core *core, int32_t check, struct problem *problem)
+/* The figure follows an outage of the same check, and another warning follows the figure. */
+static void append_share(const struct view *view, int32_t check, struct problem *problem)
 {
+    const struct core *core = view->core;
+    const struct check_more *more =
+        check == NONE ? NULL : core_check_more(core, core_check(core, check));
     char text[LINE_SIZE];
-    if (check != NONE && !is_partial(core, check) &&
-        core_check_more(core, core_check(core, check))->failing_percent > 0)
-        append(problem, problem_write_partial(core, check, text));
+    if (more != NULL && more->failing_percent > 0 && !more->partial.is_raised)
+        append(problem, is_partial(core, check) ? write_output(view, check, text)
+                                                : problem_write_partial(core, check, text));
 }
 
 void finding_describe(const struct view *view, const struct finding *f, struct problem *problem)
@@ -443,7 +450,7 @@ void finding_describe(const struct view *view, const struct finding *f, struct p
         problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
         describe[f->kind](view, f, problem);
         policy_blame_in_text(view, f->check, problem);
-        append_share(view->core, f->check, problem);
+        append_share(view, f->check, problem);
     }
     problem->finding = f;
 }
