@@ -86,7 +86,7 @@ void whole_check_tell(struct whole *whole); /* the state, into the trace */
 struct whole_opinion {
     bool is_known;
     uint8_t state, suspect;
-    uint32_t attempts;
+    uint32_t attempts, failing_percent;
 };
 
 struct whole_board { /* of one moment of the log */
@@ -105,6 +105,9 @@ struct whole_board { /* of one moment of the log */
 };
 
 void whole_board_apply(struct whole *whole, struct whole_board *board, const Ephor__Fact *fact);
+/* Does a quorum report that most runs of this check fail? */
+bool whole_board_fails_mostly(const struct whole *whole, const struct whole_board *board,
+                              uint32_t check);
 bool whole_board_agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
                         char *why, size_t size);
 /* Does each check run on as many controllers as its placement and its verdict require? */

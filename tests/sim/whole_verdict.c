@@ -29,7 +29,8 @@ static void apply_opinions(struct whole_board *board, const Ephor__Opinions *m)
             (struct whole_opinion){.is_known = true,
                                    .state = (uint8_t)change->state,
                                    .suspect = (uint8_t)change->suspect,
-                                   .attempts = change->attempts};
+                                   .attempts = change->attempts,
+                                   .failing_percent = change->failing_percent};
     }
 }
 
@@ -125,24 +126,28 @@ static bool has_seen(const struct whole *whole, const struct whole_board *board,
                          whole->world->now_us - at_us < RECENT_US);
 }
 
+enum basis { BY_OPINIONS, BY_ANSWERS, BY_SHARES };
+
 /* By the opinions, which hold until `fall` or `rise` answers have contradicted them; or by what the
- * newest answers say. */
+ * newest answers say; or by the reported shares. */
 static bool agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
-                   bool by_answers, char *why, size_t size)
+                   enum basis basis, char *why, size_t size)
 {
     uint32_t critical = 0, able = 0, watchers = 0, unseen = 0;
     for (uint32_t seat = 1; seat <= WHOLE_CONTROLLERS; seat++) {
         const struct whole_opinion *o = &board->opinions[seat][check];
-        uint8_t state = by_answers && o->attempts > 0 ? o->suspect : o->state;
+        uint8_t state = basis == BY_ANSWERS && o->attempts > 0 ? o->suspect : o->state;
         watchers += board->is_member[seat] && board->presence[seat] != PRESENCE_ABSENT;
         if (!counts(board, seat) || (!board->is_known && !o->is_known) ||
             (o->is_known && state == STATE_UNKNOWN))
             continue;
         able++;
-        if (!o->is_known || state != STATE_CRITICAL)
+        if (!o->is_known ||
+            (basis == BY_SHARES ? o->failing_percent <= 50 : state != STATE_CRITICAL))
             continue;
         critical++;
-        unseen += !has_seen(whole, board, seat, check);
+        unseen += basis == BY_SHARES ? board->critical_us[seat][check] == 0
+                                     : !has_seen(whole, board, seat, check);
     }
     uint32_t needed = able / 2 + 1;
     if (needed < 2 && watchers >= 2)
@@ -155,8 +160,15 @@ static bool agrees(const struct whole *whole, const struct whole_board *board, u
 bool whole_board_agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
                         char *why, size_t size)
 {
-    return agrees(whole, board, check, true, why, size) ||
-           agrees(whole, board, check, false, why, size);
+    return agrees(whole, board, check, BY_ANSWERS, why, size) ||
+           agrees(whole, board, check, BY_OPINIONS, why, size);
+}
+
+bool whole_board_fails_mostly(const struct whole *whole, const struct whole_board *board,
+                              uint32_t check)
+{
+    char why[SIM_DETAIL_SIZE];
+    return agrees(whole, board, check, BY_SHARES, why, sizeof(why));
 }
 
 /* ---- who runs them */
