@@ -4,6 +4,7 @@
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* ---------------------------------------------------------------- problems */
 
@@ -47,6 +48,24 @@ static int compare_findings(const void *a, const void *b, void *data)
         return finding_is_handled(&list[i]) ? 1 : -1;
     int order = compare_states(list[i].state, list[k].state);
     return order != 0 ? order : (i > k) - (i < k);
+}
+
+/* The summary follows the group of the likely culprit. Behind hundreds of others, nobody would see
+ * it. */
+static void lift_summary(struct view *view)
+{
+    uint32_t second = 0;
+    for (uint32_t i = 1; i < view->problem_total; i++) {
+        int32_t index = view->order[i];
+        const struct finding *f = &view->findings[index];
+        if (f->cause != NONE)
+            continue;
+        second = second == 0 ? i : second;
+        if (f->is_summary && !f->is_group_handled && f->consequences == 0) {
+            memmove(&view->order[second + 1], &view->order[second], (i - second) * sizeof(index));
+            view->order[second] = index;
+        }
+    }
 }
 
 static void count_groups(struct view *view)
@@ -108,6 +127,7 @@ static int find_problems(struct view *view)
         view->order[i] = (int32_t)i;
     qsort_r(view->order, view->problem_total, sizeof(*view->order), compare_findings,
             view->findings);
+    lift_summary(view);
     count_groups(view);
     describe_worst(view);
     view_write_headline(view);
