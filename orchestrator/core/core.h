@@ -146,7 +146,7 @@ struct core {
     int64_t diagnosed_ms;
     int32_t idle_nodes;          /* See core_busy_node_count. */
     uint64_t blocks_to_diagnose; /* See core_node_block. */
-    uint32_t critical_nodes;
+    uint32_t critical_nodes, silent_nodes;
     uint32_t moves;     /* So many moves have begun. */
     uint32_t commands;  /* So many commands are running. */
     uint32_t handovers; /* Planned moves are handing over so many addresses. */

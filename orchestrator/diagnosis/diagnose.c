@@ -450,7 +450,7 @@ void diagnose_all(const struct core *core, struct diagnosis *diagnosis)
     struct concern concern = {.check = NONE, .node = NONE};
     int32_t nodes = core_node_count(core), services = core_service_count(core);
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    bool may_be_many = core->rules >= RULES_HEALTH || is_many(core->critical_nodes, nodes);
+    bool may_be_many = is_many(core->critical_nodes + core->silent_nodes, nodes);
     uint32_t fallen_nodes = may_be_many ? most_at_once(core, nodes, outage_failed_ms) : 0;
     uint32_t fallen_services =
         are_few_critical(core) ? 0 : most_at_once(core, services, service_fallen_ms);

@@ -161,9 +161,11 @@ static bool is_idle(const struct node *node)
 void stale_link(struct core *core)
 {
     core->blocks_to_diagnose = UINT64_MAX;
-    core->critical_nodes = 0;
-    for (int32_t i = 0; i < core_node_count(core); i++)
+    core->critical_nodes = core->silent_nodes = 0;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
         core->critical_nodes += core_node(core, i)->verdict == STATE_CRITICAL;
+        core->silent_nodes += core_node(core, i)->is_silent;
+    }
     core->idle_nodes = 0;
     for (int32_t i = core_node_count(core) - 1; i >= 0 && is_idle(core_node(core, i)); i--)
         core->idle_nodes++;

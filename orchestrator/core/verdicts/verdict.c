@@ -300,7 +300,9 @@ void verdict_refresh_silence(struct core *core, int32_t i)
     if (core->rules < RULES_HEALTH || health_judge_silence(core, i) == node->is_silent ||
         !core_is_gathered(core, NULL, NULL))
         return;
+    core->silent_nodes -= node->is_silent;
     node->is_silent = !node->is_silent;
+    core->silent_nodes += node->is_silent;
     if (!node->is_silent)
         common_cause_note_return(core, i);
     core_mark_to_diagnose(core, node);
