@@ -105,7 +105,7 @@ bench-series: tests/bench/series_bench
 # What a fact costs the state machine, when nothing is new and when everything fails; half a minute.
 tests_bench_facts_bench_SOURCES = tests/bench/facts_bench.c tests/unit/big_policy.h
 tests_bench_facts_bench_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)
-tests_bench_facts_bench_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS)
+tests_bench_facts_bench_LDADD = libmachine.a libproto.a libcore.a libbase.a $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 .PHONY: bench-facts
 bench-facts: tests/bench/facts_bench
 	tests/bench/facts_bench $${BENCH_BRIEF:+500}
