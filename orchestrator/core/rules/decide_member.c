@@ -103,7 +103,8 @@ static void decide_partly_failing(const struct core *core, int32_t member, struc
     int32_t check = better_member_find_own_fault(core, member);
     char text[LINE_SIZE];
     if (check == NONE || decide_restart_obstacle(core, member, d, text) != NULL ||
-        shared_cause_find_dependency(core, member) != NONE)
+        shared_cause_find_dependency(
+            core, member, core_check_more(core, core_check(core, check))->partial.since_ms) != NONE)
         return;
     if (next_restart_ms(core, m, check) > core->at_ms) {
         rule_wake(d, next_restart_ms(core, m, check));
