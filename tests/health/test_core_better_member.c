@@ -228,13 +228,18 @@ TEST(a_member_that_fails_most_requests_is_restarted_ever_more_rarely)
     ck_assert(restarts("n1"));
 }
 
-TEST(members_that_fail_most_requests_alike_are_not_restarted)
+TEST(of_members_that_fail_most_requests_alike_only_a_standby_is_restarted)
 {
     begin();
     report(1, 1, FAILING_PARTLY, 60);
     report(1, 0, FAILING_CLEARLY, 70);
     report(1, 1, FAILING_CLEARLY, 70);
+    ck_assert(!restarts("n1") && restarts("n2"));
+    bench_done(&b, ORDER_RESTART, "n2");
+    bench_wait(&b, service_settings(core_service(b.core, 0))->restart_window_ms / 2 - 1000);
     ck_assert(!restarts("n1") && !restarts("n2"));
+    report(1, 1, FAILING_NOT, 0);
+    ck_assert(leaves("n1"));
 }
 
 TEST(a_member_is_left_before_its_restart)

@@ -162,10 +162,14 @@ int32_t better_member_find_own_fault(const struct core *core, int32_t member)
     if (share.proven < WINDOW_MOST_PERCENT ||
         fails_alike(core, core_node(core, m->node)->checks, share.proven))
         return NONE;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (i != member && s->run == RUN_EVERYWHERE &&
+    /* Members may have the same leak. The first standby shows that at no cost to clients. */
+    bool is_standby = !s->is_spread && s->active != member;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        bool comes_later = is_standby && (i == s->active || i > member);
+        if (i != member && !comes_later && s->run == RUN_EVERYWHERE &&
             fails_alike(core, core_member(core, i)->checks, share.proven))
             return NONE;
+    }
     return share.check;
 }
 

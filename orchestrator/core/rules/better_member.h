@@ -13,7 +13,7 @@ int32_t better_member_find(const struct core *core, int32_t member, struct rule_
                            char why[LINE_SIZE]);
 
 /* Returns the check by which this member fails most requests, unless its node or a peer fails
- * alike; or returns NONE. */
+ * alike; or returns NONE. The first standby that fails is not compared with its peers. */
 int32_t better_member_find_own_fault(const struct core *core, int32_t member);
 
 /* Returns 0 for a sound member, and more the less it is to be chosen. */
