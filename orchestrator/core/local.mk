@@ -53,6 +53,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
 	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/shared_cause.c orchestrator/core/rules/shared_cause.h \
+	orchestrator/core/rules/held_restarts.c orchestrator/core/rules/held_restarts.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \

@@ -44,6 +44,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/lapses.c \
 	orchestrator/core/rules/shared_cause.c \
+	orchestrator/core/rules/held_restarts.c \
 	orchestrator/core/verdicts/probation.c \
 	orchestrator/core/state/snapshot_restraint.c \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \

@@ -22,6 +22,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/held_restarts.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
@@ -268,7 +269,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         s->wake_ms = NEVER_MS;
     if (effects != NULL) {
         verdict_ask_stale(core, s, effects);
-        shared_cause_ask(core, service, effects);
+        held_restarts_ask(core, service, effects);
     }
     wake_by(s, lapses_ms);
     wake_by(s, shared_cause_next_ms(core, s));

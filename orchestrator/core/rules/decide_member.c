@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/held_restarts.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -144,7 +145,7 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     const char *obstacle = decide_restart_obstacle(core, member, d, text);
     bool may_act = obstacle == NULL || core_is_active(core, member);
     if (may_act &&
-        (shared_cause_holds(core, member, trace, d) || evidence_holds(core, member, trace, d)))
+        (held_restarts_include(core, member, trace, d) || evidence_holds(core, member, trace, d)))
         return;
     if (obstacle != NULL) {
         rule_pass(trace, RULE_RESTART_FIRST, "%s is not restarted: %s",

@@ -1,7 +1,6 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/stale.h"
@@ -12,13 +11,10 @@
 
 #include <string.h>
 
-/* The checks of a dependency that has crashed fail within this time, with the default timing. */
-enum { DEPENDENCY_CHECK_MS = 3000 };
-
 /* A process that exits without its dependency is seen to do so within this time. */
 enum { EXIT_MS = 5000 };
 
-static enum rule cause_of_member(const struct core *core, const struct member *m)
+enum rule shared_cause_of(const struct core *core, const struct member *m)
 {
     return (enum rule)core_member_more(core, m)->shared_cause;
 }
@@ -30,7 +26,7 @@ static bool fails_by_itself(const struct core *core, int32_t i)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     bool is_down = m->verdict == STATE_CRITICAL ||
-                   (m->verdict == STATE_UNKNOWN && cause_of_member(core, m) != RULE_NONE);
+                   (m->verdict == STATE_UNKNOWN && shared_cause_of(core, m) != RULE_NONE);
     return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node->reach == REACH_UP &&
            node->verdict != STATE_CRITICAL && !node->in_maintenance;
 }
@@ -47,6 +43,15 @@ static enum cause symptom_of(const struct core *core, const struct member *m)
         if (survey_count(views.by_cause[cause]) > survey_count(views.by_cause[most]))
             most = cause;
     return most;
+}
+
+/* A member that has crashed or is cut off needs no such explanation, and loses no time. */
+bool shared_cause_may_lack_backend(const struct core *core, int32_t member)
+{
+    if (core->rules < RULES_HEALTH || !fails_by_itself(core, member))
+        return false;
+    enum cause symptom = symptom_of(core, core_member(core, member));
+    return symptom == CAUSE_WRONG || symptom == CAUSE_HUNG;
 }
 
 static const char *failed_check_name(const struct core *core, const struct member *m)
@@ -72,7 +77,7 @@ static bool has_alike(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != member && fails_by_itself(core, i) &&
-            (cause_of_member(core, m) == RULE_ALIKE || begin_alike(core, m, core_member(core, i))))
+            (shared_cause_of(core, m) == RULE_ALIKE || begin_alike(core, m, core_member(core, i))))
             return true;
     return false;
 }
@@ -141,7 +146,7 @@ static bool review_members(struct core *core, const struct service *s)
     bool has_changed = false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         struct member *m = core_member(core, i);
-        enum rule before = cause_of_member(core, m);
+        enum rule before = shared_cause_of(core, m);
         enum rule cause = can_act ? find_cause(core, i) : RULE_NONE;
         if (cause == before)
             continue;
@@ -168,7 +173,7 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
     int64_t next_ms = NEVER_MS;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        if (cause_of_member(core, m) != RULE_NONE && refuted_ms(core, m) < next_ms)
+        if (shared_cause_of(core, m) != RULE_NONE && refuted_ms(core, m) < next_ms)
             next_ms = refuted_ms(core, m);
     }
     return next_ms;
@@ -178,7 +183,7 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
  */
 
 /* Where nothing listens, a restart interrupts no client and is the only cure. */
-static bool is_refusing(const struct core *core, int32_t member)
+bool shared_cause_is_refusing(const struct core *core, int32_t member)
 {
     return symptom_of(core, core_member(core, member)) == CAUSE_REFUSED;
 }
@@ -188,17 +193,13 @@ bool shared_cause_tests_on(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    return cause_of_member(core, m) == RULE_ALIKE && s->active != NONE &&
-           cause_of_member(core, core_member(core, s->active)) == RULE_ALIKE &&
-           service_settings(s)->restart_tries > 0 && !is_refusing(core, member);
+    return shared_cause_of(core, m) == RULE_ALIKE && s->active != NONE &&
+           shared_cause_of(core, core_member(core, s->active)) == RULE_ALIKE &&
+           service_settings(s)->restart_tries > 0 && !shared_cause_is_refusing(core, member);
 }
 
-struct restarts {
-    uint32_t tried, left;
-    int64_t refill_ms; /* when the budgets allow one more */
-};
-
-static void add_restarts(const struct core *core, const struct member *m, struct restarts *sum)
+void shared_cause_add_restarts(const struct core *core, const struct member *m,
+                               struct restart_counts *sum)
 {
     const struct service_settings *settings = service_settings(core_service(core, m->service));
     const struct member_more *more = core_member_more(core, m);
@@ -211,12 +212,12 @@ static void add_restarts(const struct core *core, const struct member *m, struct
         sum->refill_ms = refill_ms;
 }
 
-static struct restarts count_tests(const struct core *core, const struct service *s)
+struct restart_counts shared_cause_count_tests(const struct core *core, const struct service *s)
 {
-    struct restarts sum = {.refill_ms = NEVER_MS};
+    struct restart_counts sum = {.refill_ms = NEVER_MS};
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (cause_of_member(core, core_member(core, i)) == RULE_ALIKE)
-            add_restarts(core, core_member(core, i), &sum);
+        if (shared_cause_of(core, core_member(core, i)) == RULE_ALIKE)
+            shared_cause_add_restarts(core, core_member(core, i), &sum);
     return sum;
 }
 
@@ -224,7 +225,7 @@ static struct restarts count_tests(const struct core *core, const struct service
 static void forget_tests(struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (cause_of_member(core, core_member(core, i)) != RULE_ALIKE)
+        if (shared_cause_of(core, core_member(core, i)) != RULE_ALIKE)
             continue;
         core_change_member(core, core_member(core, i))->tries = 0;
         evidence_expire(core, i);
@@ -255,194 +256,9 @@ void shared_cause_note_opinion(struct core *core, const struct opinion *old,
         return;
     const struct member *m = core_member(core, check->target);
     const struct service *s = core_service(core, m->service);
-    if (cause_of_member(core, m) != RULE_ALIKE || m->step != STEP_IDLE)
+    if (shared_cause_of(core, m) != RULE_ALIKE || m->step != STEP_IDLE)
         return;
-    struct restarts tests = count_tests(core, s);
+    struct restart_counts tests = shared_cause_count_tests(core, s);
     if (tests.tried > 0 && tests.left > service_settings(s)->restart_budget)
         forget_tests(core, s);
-}
-
-/* With the default window, the pauses are 20, 40, 80 and then 150 seconds. */
-static int64_t test_pause_ms(const struct service *s, uint32_t tried)
-{
-    int64_t window_ms = service_settings(s)->restart_window_ms;
-    return tried > 3 ? window_ms / 4 : (window_ms << tried) / 60;
-}
-
-/* Some causes leave the members in need of a restart when they end, so the test is repeated. The
- * last restart of the budgets is kept for a sign that the cause has ended. */
-static bool awaits_test(const struct core *core, const struct service *s, bool refuses,
-                        struct rule_trace *trace, struct decision *d)
-{
-    struct restarts tests = count_tests(core, s);
-    int64_t pause_ms =
-        refuses ? service_settings(s)->restart_window_ms / 20 : test_pause_ms(s, tests.tried);
-    int64_t next_ms = core->at_ms;
-    const char *tested = NULL;
-    char wait[32];
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct member *m = core_member(core, i);
-        const struct member_more *more = core_member_more(core, m);
-        int64_t again_ms = more->restarts.at_ms[0] + pause_ms;
-        if (more->shared_cause != RULE_ALIKE)
-            continue;
-        if (m->step != STEP_IDLE) {
-            rule_decide(d, trace, RULE_ALIKE,
-                        "several members fail alike: the restart on %s has to help first",
-                        core_node_of(core, i)->name);
-            return true;
-        }
-        if (!refuses && tests.left == 1 && tests.refill_ms != NEVER_MS &&
-            tests.refill_ms > again_ms)
-            again_ms = tests.refill_ms;
-        if (more->tries > 0 && again_ms > next_ms) {
-            next_ms = again_ms;
-            tested = core_node_of(core, i)->name;
-        }
-    }
-    if (tested == NULL)
-        return false;
-    rule_wake(d, next_ms);
-    rule_decide(d, trace, RULE_ALIKE,
-                "several members fail alike, and the restart on %s did not help: look for a common "
-                "cause; the next restart is in %s",
-                tested, rule_time_left(core, next_ms, wait));
-    return true;
-}
-
-/* The standbys take turns, and an active member follows when their budgets are spent. */
-static uint64_t turn_of(const struct core *core, int32_t member)
-{
-    return (uint64_t)core_is_active(core, member) << 32 |
-           core_member_more(core, core_member(core, member))->tries;
-}
-
-static bool holds_alike(const struct core *core, int32_t member, struct rule_trace *trace,
-                        struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
-    bool refuses = is_refusing(core, member);
-    if (refuses && core_member_more(core, m)->tries < service_settings(s)->restart_tries)
-        return false;
-    if (awaits_test(core, s, refuses, trace, d))
-        return true;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct member *peer = core_member(core, i);
-        if (cause_of_member(core, peer) != RULE_ALIKE || peer->verdict != STATE_CRITICAL ||
-            turn_of(core, i) >= turn_of(core, member) || !decide_can_restart(core, i) ||
-            (refuses && !is_refusing(core, i)))
-            continue;
-        rule_decide(d, trace, RULE_ALIKE, "several members fail alike: %s is restarted first",
-                    core_node_of(core, i)->name);
-        return true;
-    }
-    return false;
-}
-
-/* ---------------------------------------------------------------- rule 41: which failed first? */
-
-/* A member that has crashed or is cut off needs no such explanation, and loses no time. */
-static bool may_lack_backend(const struct core *core, int32_t member)
-{
-    if (core->rules < RULES_HEALTH || !fails_by_itself(core, member))
-        return false;
-    enum cause symptom = symptom_of(core, core_member(core, member));
-    return symptom == CAUSE_WRONG || symptom == CAUSE_HUNG;
-}
-
-static bool has_just_failed(const struct core *core, const struct service *s)
-{
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->since_ms == core->at_ms && may_lack_backend(core, i))
-            return true;
-    return false;
-}
-
-/* Returns the next dependency from the tie `*at` on, or NONE. */
-static int32_t next_dependency(const struct core *core, int32_t service, int *at)
-{
-    const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
-    while (*at < DEPENDENCIES_MAX && ties[*at].kind != DEPENDENCY_NONE)
-        if (dependency_holds_actions(core, service, ties[(*at)++]))
-            return ties[*at - 1].other;
-    return NONE;
-}
-
-void shared_cause_ask(const struct core *core, int32_t service, struct effects *effects)
-{
-    int32_t needed;
-    for (int at = 0; (needed = next_dependency(core, service, &at)) != NONE;) {
-        const struct service *s = core_service(core, needed);
-        if (!has_just_failed(core, core_service(core, service)))
-            return;
-        for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-            if (core_is_active(core, i) && effects->touched_count < EFFECTS_MAX / 2)
-                verdict_ask(core, core_member(core, i)->checks, effects);
-    }
-}
-
-bool shared_cause_is_asked(const struct core *core, const struct check *check)
-{
-    if (check->scope != SCOPE_MEMBER || check_vote(check) == STATE_CRITICAL)
-        return false;
-    int32_t service = core_member(core, check->target)->service, needed;
-    for (int32_t i = 0; core_service(core, service)->is_needed && i < core_service_count(core); i++)
-        for (int at = 0; (needed = next_dependency(core, i, &at)) != NONE;)
-            if (needed == service && has_just_failed(core, core_service(core, i)))
-                return true;
-    return false;
-}
-
-static bool awaits_dependencies(const struct core *core, int32_t member, struct rule_trace *trace,
-                                struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    int at = 0;
-    if (next_dependency(core, m->service, &at) == NONE ||
-        core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS || !may_lack_backend(core, member))
-        return false;
-    rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
-    rule_decide(d, trace, RULE_STALE,
-                "it has failed on %s: checking the services that it needs first",
-                core_node_of(core, member)->name);
-    return true;
-}
-
-/* A dead process is started, because the dependency may only appear to be down. If it keeps
- * exiting, its last restart is kept for the return of the dependency. */
-static bool may_start_anyway(const struct core *core, int32_t member, struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    struct restarts own = {.refill_ms = NEVER_MS};
-    if (!is_refusing(core, member))
-        return false;
-    add_restarts(core, m, &own);
-    if (own.tried == 0 || own.left != 1 || own.refill_ms == NEVER_MS ||
-        !decide_can_restart(core, member))
-        return true;
-    rule_wake(d, own.refill_ms);
-    return false;
-}
-
-bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
-                        struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    enum rule cause = cause_of_member(core, m);
-    /* A move to a member that is stopped is a restart in another place. */
-    if (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member))
-        return false;
-    if (cause != RULE_DEPENDENCY)
-        return awaits_dependencies(core, member, trace, d) ||
-               (cause == RULE_ALIKE && holds_alike(core, member, trace, d));
-    if (may_start_anyway(core, member, d))
-        return false;
-    int32_t needed = shared_cause_find_dependency(core, member, m->since_ms);
-    if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */
-        d->rule = RULE_WAITING;
-    else
-        rule_decide(d, trace, RULE_DEPENDENCY, "a restart on %s cannot help while %s is down",
-                    core_node_of(core, member)->name, service_name(core_service(core, needed)));
-    return true;
 }

@@ -32,12 +32,21 @@ void shared_cause_note_opinion(struct core *core, const struct opinion *old,
 /* Returns when time alone may end one of them, or NEVER_MS. */
 int64_t shared_cause_next_ms(const struct core *core, const struct service *service);
 
-/* When a member begins to answer wrongly or to hang, the checks of its dependencies run at once. */
-void shared_cause_ask(const struct core *core, int32_t service, struct effects *effects);
-bool shared_cause_is_asked(const struct core *core, const struct check *check);
+/* Returns RULE_ALIKE, RULE_DEPENDENCY or RULE_NONE. */
+enum rule shared_cause_of(const struct core *core, const struct member *member);
+bool shared_cause_is_refusing(const struct core *core, int32_t member);
+bool shared_cause_may_lack_backend(const struct core *core, int32_t member);
 
-/* Settles the decision by rule 40 or 41 if the failed member is to be left alone. */
-bool shared_cause_holds(const struct core *core, int32_t member, struct rule_trace *trace,
-                        struct decision *decision);
+struct restart_counts {
+    uint32_t tried, left;
+    int64_t refill_ms; /* when the budgets allow one more */
+};
+
+void shared_cause_add_restarts(const struct core *core, const struct member *member,
+                               struct restart_counts *sum);
+
+/* Returns the sum over the members that fail alike. */
+struct restart_counts shared_cause_count_tests(const struct core *core,
+                                               const struct service *service);
 
 #endif

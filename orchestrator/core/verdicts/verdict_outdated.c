@@ -2,13 +2,13 @@
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/rules/held_restarts.h"
 #include "orchestrator/core/verdicts/survey.h"
 
 bool verdict_is_outdated(const struct core *core, int32_t number)
 {
     const struct check *check = core_check(core, number);
-    if (evidence_is_asked(core, check) || shared_cause_is_asked(core, check))
+    if (evidence_is_asked(core, check) || held_restarts_is_asked(core, check))
         return true;
     if (check->scope != SCOPE_MEMBER || check->since_ms == core->at_ms || !check->is_known)
         return false;
