@@ -203,6 +203,17 @@ static void next_for_limit(const struct check_more *more, const char *where,
         diagnose_add(next, "on %s, %s", where, _(steps[resource]));
 }
 
+/* A verdict is also UNKNOWN while too few controllers have confirmed a failure. */
+static bool is_unmeasurable(const struct core *core, const struct check *check)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if (o->is_known && o->state == STATE_UNKNOWN)
+            return check->verdict == STATE_UNKNOWN;
+    }
+    return false;
+}
+
 static void next_for_wrong(const struct core *core, const struct concern *concern,
                            const char *where, char next[DIAGNOSIS_SIZE])
 {
@@ -218,7 +229,7 @@ static void next_for_wrong(const struct core *core, const struct concern *concer
         diagnose_add(next,
                      "on %s, fix what the check reports; 'ephorctl why %s' shows its whole output",
                      where, core_check_id(core, check));
-    else if (check != NULL && check->verdict == STATE_UNKNOWN)
+    else if (check != NULL && is_unmeasurable(core, check))
         diagnose_add(
             next, "test whether %s serves its clients; if so, correct the login and settings of %s",
             where, core_check_id(core, check));
