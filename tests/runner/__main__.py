@@ -51,7 +51,7 @@ def list_stages(scope: str, build: str, since: str | None) -> list[Parts]:
     stages = quick.list_stages(build) if scope in ("quick", "all") else []
     if scope != "quick":
         parts = rest.list_share(build, since) if scope == "share" else rest.list_parts(build)
-        parts |= rest.list_searches(build) | rest.list_system(build)
+        parts |= rest.list_searches(build) | rest.list_speed(build) | rest.list_system(build)
         stages.append(parts | (rest.list_compilers(build) if scope != "rest" else {}))
     return stages
 

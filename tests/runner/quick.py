@@ -9,7 +9,8 @@ import sys
 from runner.jobs import PROCESSORS, TESTS, TOP, Job, as_owner
 
 Parts = dict[str, list[Job]]
-SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many seconds, so it belongs to the rest.
+SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many seconds, so not every share has it.
+COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, which counts its work.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
 SIMULATORS = ("sim", "whole", "whole_rules_16")  # Scripts among the virtual tests start them.
@@ -30,7 +31,7 @@ class Makefile:
         text = subprocess.run(make(build, "list-tests"), stdout=subprocess.PIPE, text=True, check=True).stdout
         self.lists = {name: words.split() for name, words in re.findall(r"^(\w+) = (.*)", text, re.M)}
         self.fast, self.virtual = self.lists["FAST_TESTS"], self.lists["VIRTUAL_TESTS"]
-        self.others = [test for test in self.lists["TESTS"] if test not in self.fast + self.virtual]
+        self.others = [test for test in self.lists["TESTS"] if test not in self.fast + self.virtual + COUNTED_TESTS]
 
     def jobs(self, tests: list[str], *targets: str, computes: bool = False, is_brief: bool = False) -> list[Job]:
         """`targets` are built in addition to the tests themselves."""
@@ -84,7 +85,7 @@ def list_fast(build: str) -> Parts:
 
 
 def list_stages(build: str) -> list[Parts]:
-    """The second stage starts when the first one has ended. No test of "make check" is left out of both builds."""
+    """The second stage starts when the first one has ended. rest.py has the other tests of "make check"."""
     shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
 
     def only_shipped(tests: list[str]) -> list[str]:
@@ -96,8 +97,7 @@ def list_stages(build: str) -> list[Parts]:
     return [{"lint": list_lint(build),
              "fast": sanitized.fast_jobs(sanitized.fast) + shipped.fast_jobs(only_shipped(shipped.fast))},
             {"programs": shipped.jobs(only_shipped(shipped.others), "$(SHIPPED_NEEDS)") + programs,
-             "virtual": shipped.search_jobs(is_brief=True) + shipped.planted_jobs(),
+             "virtual": shipped.search_jobs(is_brief=True),
              "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
                                                       for job in list_scenarios(sanitized.build, "sanitized")],
-             "world": [Job("world", [*world, "--tier", "quick"], 30)],
-             "bench": [job for job in list_benchmarks(build) if job.name not in SLOW_BENCHMARKS]}]
+             "world": [Job("world", [*world, "--tier", "quick"], 30)]}]

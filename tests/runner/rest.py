@@ -6,7 +6,8 @@ import sys
 from collections.abc import Iterable
 
 from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
-from runner.quick import COMPUTING_LIMIT_S, SLOW_BENCHMARKS, Makefile, Parts, list_benchmarks, list_scenarios, make
+from runner.quick import (COMPUTING_LIMIT_S, COUNTED_TESTS, SLOW_BENCHMARKS, Makefile, Parts, list_benchmarks,
+                          list_scenarios, make)
 from runner.subjects import SUBJECTS
 
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
@@ -84,8 +85,14 @@ def list_system(build: str) -> Parts:
 
 
 def list_searches(build: str) -> Parts:
-    """The explorers and simulations at their full size, and with sanitizers."""
-    return {"searches": Makefile(build).search_jobs(), "sanitized": Makefile(os.path.join(build, "asan")).search_jobs()}
+    """The explorers and simulations at their full size, with planted bugs, and with sanitizers."""
+    shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
+    return {"searches": shipped.search_jobs(), "planted": shipped.planted_jobs(), "sanitized": sanitized.search_jobs()}
+
+
+def list_speed(build: str) -> Parts:
+    benchmarks = [job for job in list_benchmarks(build) if job.name not in SLOW_BENCHMARKS]
+    return {"speed": Makefile(build).jobs(COUNTED_TESTS, "stage_counted", "made_up_series") + benchmarks}
 
 
 def list_compilers(build: str) -> Parts:

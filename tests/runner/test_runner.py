@@ -130,18 +130,21 @@ class Logs(Case):
 class Quick(Case):
     def test_lint_and_fast_tests_come_first_and_no_test_is_left_out(self):
         os.mkdir(f"{self.folder}/asan")
-        for name, tests in (("Makefile", "fast sim large unit script"), ("asan/Makefile", "fast sim large unit")):
-            self.write(name, f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast VIRTUAL_TESTS sim "
-                             "SHIPPED_TESTS large TEST_VARIABLES ''\n")
+        shipped = f"fast sim a.bug large unit script {quick.COUNTED_TESTS[0]}"
+        for name, tests in (("Makefile", shipped), ("asan/Makefile", "fast sim large unit")):
+            self.write(name, f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast "
+                             "VIRTUAL_TESTS 'sim a.bug' SHIPPED_TESTS large TEST_VARIABLES ''\n")
         first, second = quick.list_stages(self.folder)
         self.assertEqual(list(first), ["lint", "fast"])
         self.assertTrue(all(first.values()) and all(second.values()))
         names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
                  for job in first["fast"] + second["programs"] + second["virtual"]]
         self.assertEqual(names, ["asan/fast", "large", "script", "asan/large", "asan/unit", "brief/sim"])
-        (full,), (sanitized,) = rest.list_searches(self.folder).values()
+        (full,), (planted,), (sanitized,) = rest.list_searches(self.folder).values()
         self.assertEqual([full.name, sanitized.name], [f"{os.path.basename(self.folder)}/sim", "asan/sim"])
         self.assertEqual(set(second["virtual"][0].command) - set(full.command), set(quick.BRIEF))
+        counted = rest.list_speed(self.folder)["speed"][0]
+        self.assertEqual([job.name.partition("/")[2] for job in (planted, counted)], ["a.bug", quick.COUNTED_TESTS[0]])
 
     def test_every_file_of_tests_is_declared(self):
         declared = subprocess.run(["cat", "Makefile", f"{TESTS}/runner/rest.py"], capture_output=True, text=True,
