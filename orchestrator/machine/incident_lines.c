@@ -83,7 +83,9 @@ bool incident_lines_note(const struct core *core, int32_t service,
 {
     const struct service *s = core_service(core, service);
     struct health health = health_of_service(core, service);
-    bool was_active = last->node != NONE || last->state <= STATE_WARNING;
+    /* The present state counts too, or a second look at it would come to another result. */
+    bool was_active = last->node != NONE || last->state <= STATE_WARNING ||
+                      health_state(health, (enum state)s->verdict) <= STATE_WARNING;
     if (!last->has_incident &&
         (is_starting(core, s, was_active) || !note_beginning(core, s, health, last->node, effects)))
         return false;
