@@ -63,6 +63,7 @@ void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 
 /* ---- pair_gateway.c */
 void pair_gateway_work(struct quorum *q);
+void pair_gateway_take_over(struct quorum *q); /* if the rule allows it */
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 
 /* When a controller that blocks the quorum has to stop extending leases, unless it is asked again.
@@ -79,6 +80,17 @@ void pair_fence_on_reach(struct quorum *q, const Ephor__Reach *reach);
 bool pair_fence_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
 
 /* ---- takeover.c */
+enum takeover_cause {
+    TAKEOVER_BY_GATEWAY,  /* The other controller cannot have decided anything alone. */
+    TAKEOVER_AS_STAND_IN, /* It may have, so this log may be stale. */
+};
+
+/* Goes on alone. Returns false if the log does not allow that now. */
+bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why);
+
+/* Of two sole voters, the history with the greater weight wins, and then the lower id. */
+uint32_t takeover_weight(const struct quorum *q);
+
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);
 void takeover_work(struct quorum *q);  /* at each beat, and after each probe */
 void takeover_close(struct quorum *q); /* after the engine */

@@ -123,3 +123,21 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
                             "are not extended until that one is back, or until "
                             "'ephorctl cluster takeover'");
 }
+
+/* The other controller may have a longer X, and then needs longer to notice that it is cut off. */
+void pair_gateway_take_over(struct quorum *q)
+{
+    struct engine_status status;
+    if (!q->pair.is_leaderless)
+        return;
+    engine_status(q->engine, &status);
+    gateway_note_heard(&q->pair.gateway, status.heard_ms);
+    int64_t x_ms = core_longest_fresh_ms(quorum_newest(q)->core);
+    if (!gateway_allows_takeover(&q->pair.gateway, now_mono_ms(),
+                                 x_ms > q->fresh_ms ? x_ms : q->fresh_ms) ||
+        !roster_is_pair_for(engine_members(q->engine), q->controller) ||
+        !takeover_begin(q, TAKEOVER_BY_GATEWAY, "the gateway answers, and the other machine does not"))
+        return;
+    engine_status(q->engine, &status);
+    q->pair.unrivalled_term = status.term;
+}

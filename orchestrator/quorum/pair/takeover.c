@@ -100,23 +100,14 @@ void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *r)
         cluster_answer(q, 0, r->sequence, false, refusal);
 }
 
-/* The other controller may have a longer X, and then needs longer to notice that it is cut off. */
-static void take_over_by_gateway(struct quorum *q)
+bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why)
 {
-    struct engine_status status;
-    if (!q->pair.is_leaderless)
-        return;
-    engine_status(q->engine, &status);
-    gateway_note_heard(&q->pair.gateway, status.heard_ms);
-    int64_t x_ms = core_longest_fresh_ms(quorum_newest(q)->core);
-    if (!gateway_allows_takeover(&q->pair.gateway, now_mono_ms(),
-                                 x_ms > q->fresh_ms ? x_ms : q->fresh_ms) ||
-        !roster_is_pair_for(engine_members(q->engine), q->controller) ||
-        !go_alone(q, (struct takeover){.is_asked = false},
-                  "the gateway answers, and the other machine does not"))
-        return;
-    engine_status(q->engine, &status);
-    q->pair.unrivalled_term = status.term;
+    return cause == TAKEOVER_BY_GATEWAY && go_alone(q, (struct takeover){.is_asked = false}, why);
+}
+
+uint32_t takeover_weight(const struct quorum *q)
+{
+    return (uint32_t)(engine_members(q->engine)->alone_wall_ms / 1000);
 }
 
 static void take_over_by_fence(struct quorum *q)
@@ -132,7 +123,7 @@ static void take_over_by_fence(struct quorum *q)
 void takeover_work(struct quorum *q)
 {
     struct engine_status status;
-    take_over_by_gateway(q);
+    pair_gateway_take_over(q);
     take_over_by_fence(q);
     if (engine_members(q->engine)->alone_wall_ms == 0 || q->pair.rival_term != 0)
         return;
