@@ -190,6 +190,8 @@ struct actor_node *node_next_login(struct actor *actor); /* whose turn it is now
 /* ---- node_session.c */
 void node_lost(struct actor_node *node, const char *why);
 void node_close_session(struct actor_node *node);
+/* The network may be back. Nodes with addresses wait for no back-off, neither ours nor TCP's. */
+void nodes_hurry(struct actor *actor);
 
 /* ---- node_standing.c */
 /* It answers on its lease channel, and has seen this epoch. */

@@ -89,6 +89,11 @@ struct quorum {
     uint64_t grafted_objects; /* Discovery has rebuilt so many since the last snapshot. */
     uint32_t leader;          /* id; 0: unknown */
     uint64_t leader_term;     /* in which it leads */
+    int64_t led_ms;           /* For so long this process has known a leader, in all. */
+    struct {                  /* See outage_watch.h. */
+        int64_t since_ms;     /* 0: there is none */
+        int64_t seen_ms, asked_ms;
+    } outage;
 
     struct mesh *mesh; /* NULL: this controller is in no cluster */
     struct certificate certificate;

@@ -65,6 +65,7 @@ void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size);
 
 /* Has the session ended because the host did not even accept or refuse the connection? */
 bool ssh_was_unanswered(const struct ssh *ssh);
+bool ssh_is_dialing(const struct ssh *ssh); /* The host has not done that yet. */
 
 /* Close at once; channels get no callbacks any more and are gone. NULL is fine. */
 void ssh_free(struct ssh *ssh);
