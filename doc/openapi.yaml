@@ -468,7 +468,7 @@ paths:
       tags: [admin]
       summary: Set the gateway or the fence devices as the tie-breaker of a pair; with neither, remove it
       security: *needed
-      requestBody: {content: {application/json: {schema: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, strict: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *cluster_done
   /api/v1/cluster/transfer:
     post:
@@ -810,7 +810,7 @@ components:
     Cluster:
       type: object
       required: [controller, id, role, leader, leading, log, members, observers]
-      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, removed: {type: boolean, description: 'The cluster continues without this controller'}, file_is_outdated: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}}
+      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, removed: {type: boolean, description: 'The cluster continues without this controller'}, tie_breaker: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, strict: {type: boolean}}}, file_is_outdated: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}}
     Config:
       type: object
       required: [controller, path, file_differs, file_is_outdated, number, digest, history]

@@ -11,6 +11,35 @@ bool roster_is_pair_for(const Ephor__Membership *m, uint32_t controller)
     return m->is_pair && (m->marked_only == 0 || m->marked_only == controller);
 }
 
+const Ephor__ClusterMember *roster_partner(const Ephor__Membership *m, uint32_t controller)
+{
+    const Ephor__ClusterMember *partner = NULL;
+    bool is_settled = m->is_pair || m->alone_wall_ms != 0, is_included = false;
+    for (size_t i = 0; i < m->n_members; i++) {
+        const Ephor__ClusterMember *member = m->members[i];
+        if (member->wanted == EPHOR__MEMBER_KIND__LEARNER || (member->is_set_aside && is_settled))
+            continue;
+        if (member->wanted == EPHOR__MEMBER_KIND__WITNESS || member->is_set_aside ||
+            (member->id != controller && partner != NULL))
+            return NULL;
+        if (member->id == controller)
+            is_included = true;
+        else
+            partner = member;
+    }
+    return is_included ? partner : NULL;
+}
+
+void roster_leave_alone(Ephor__Membership *m, uint32_t controller, int64_t wall_ms)
+{
+    for (size_t i = 0; i < m->n_members; i++)
+        m->members[i]->kind = m->members[i]->id == controller ? EPHOR__MEMBER_KIND__VOTER
+                                                              : EPHOR__MEMBER_KIND__LEARNER;
+    m->is_pair = false;
+    m->marked_only = 0;
+    m->alone_wall_ms = wall_ms > 0 ? wall_ms : 1;
+}
+
 Ephor__Membership *roster_first(uint32_t controller, const char *name, bool joins)
 {
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;

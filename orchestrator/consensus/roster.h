@@ -27,6 +27,13 @@ uint32_t roster_voters(const Ephor__Membership *m); /* and witnesses */
 /* Whether this controller may act as one of a pair; see quorum/pair/pair.h. */
 bool roster_is_pair_for(const Ephor__Membership *m, uint32_t controller);
 
+/* Returns the other controller of a pair, even if one of the two has no vote at present. Returns
+ * NULL for a third member, and whenever the other members could be a majority. */
+const Ephor__ClusterMember *roster_partner(const Ephor__Membership *m, uint32_t controller);
+
+/* Makes this controller the sole voter, whose partner may return. */
+void roster_leave_alone(Ephor__Membership *m, uint32_t controller, int64_t wall_ms);
+
 /* Both are taken; `before` may be NULL: the same. */
 void roster_init(struct roster *roster, uint64_t index, Ephor__Membership *now);
 void roster_close(struct roster *roster);

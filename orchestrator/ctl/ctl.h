@@ -33,6 +33,7 @@ struct setup_options { /* NULL = not given */
     const char *reach;
     struct texts nodes, controllers;
     const char *tie_breaker;
+    bool is_strict;
     bool copies_program; /* ephor-node */
     bool only_monitors;
     const char *nodes_file, *mail, *mail_server;
@@ -376,6 +377,14 @@ int ask_cluster_engine(const struct ctl *ctl);
 int ask_cluster_transfer(const struct ctl *ctl);
 int ask_cluster_takeover(const struct ctl *ctl);
 int ask_cluster_tie_breaker(const struct ctl *ctl);
+
+/* Earlier versions describe the tie-breaker only as a part of the pair. */
+static inline const json_t *cluster_find_tie_breaker(const json_t *cluster)
+{
+    const json_t *tie_breaker = json_object_get(cluster, "tie_breaker");
+    return tie_breaker != NULL ? tie_breaker : json_object_get(cluster, "pair");
+}
+
 int show_cluster_log(const struct ctl *ctl);
 int cluster_renew(const struct ctl *ctl);
 int cluster_trust(const struct ctl *ctl);

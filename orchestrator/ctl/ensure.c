@@ -155,20 +155,17 @@ static bool has_engine(const struct ctl *ctl, const json_t *cluster, const char 
     return has_text(json_object_get(cluster, "log"), "engine", name);
 }
 
-bool ensure_has_tie_breaker(const json_t *cluster, const char *wanted)
+/* A strict gateway always counts, so that an unchanged playbook never weakens an upgraded pair. */
+bool ensure_has_tie_breaker(const struct ctl *ctl, const json_t *cluster, const char *wanted)
 {
-    const json_t *pair = json_object_get(cluster, "pair");
+    const json_t *has = cluster_find_tie_breaker(cluster);
     char one[ADDRESS_SIZE], other[ADDRESS_SIZE];
-    if (has_text(pair, "gateway", ""))
-        return pair != NULL && strcmp(wanted, json_flag(pair, "fence") ? "fence" : "none") == 0;
+    if (ctl->setup.is_strict && json_is_false(json_object_get(has, "strict")))
+        return false;
+    if (has_text(has, "gateway", ""))
+        return has != NULL && strcmp(wanted, json_flag(has, "fence") ? "fence" : "none") == 0;
     return conf_format_address(wanted, one) &&
-           conf_format_address(json_text(pair, "gateway"), other) && strcmp(one, other) == 0;
-}
-
-static bool has_tie_breaker(const struct ctl *ctl, const json_t *cluster, const char *name)
-{
-    (void)ctl;
-    return ensure_has_tie_breaker(cluster, name);
+           conf_format_address(json_text(has, "gateway"), other) && strcmp(one, other) == 0;
 }
 
 /* ---------------------------------------------------------------- the option */
@@ -192,7 +189,7 @@ static const struct goal {
     {"cluster", "promote", is_promoted},
     {"cluster", "transfer", is_leader},
     {"cluster", "engine", has_engine},
-    {"cluster", "tie-breaker", has_tie_breaker},
+    {"cluster", "tie-breaker", ensure_has_tie_breaker},
 };
 
 static const struct goal *find_goal(const struct ctl *ctl)

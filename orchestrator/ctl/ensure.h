@@ -11,6 +11,6 @@ int ensure_run(const struct ctl *ctl, int (*run)(const struct ctl *ctl));
 void ensure_report(const struct ctl *ctl, bool has_changed);
 
 /* `wanted` is an address, "fence" or "none". */
-bool ensure_has_tie_breaker(const json_t *cluster, const char *wanted);
+bool ensure_has_tie_breaker(const struct ctl *ctl, const json_t *cluster, const char *wanted);
 
 #endif

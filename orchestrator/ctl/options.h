@@ -90,6 +90,7 @@
     X(RESTART, "restart", 0, TEXT, setup.restart, 0)               \
     X(CONTROLLER, "controller", 0, TEXTS, setup.controllers, 0)    \
     X(TIE_BREAKER, "tie-breaker", 0, TEXT, setup.tie_breaker, 0)   \
+    X(STRICT, "strict", 0, FLAG, setup.is_strict, 0)               \
     X(COPY, "copy-ephor-node", 0, FLAG, setup.copies_program, 0)   \
     X(FINGERPRINT, "fingerprint", 0, TEXTS, fingerprints, 0)       \
     X(DRY_RUN, "dry-run", 0, FLAG, is_dry_run, 0)                  \

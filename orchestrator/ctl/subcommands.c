@@ -138,16 +138,16 @@ static const struct subcommand subcommands[] = {
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"
-     "        [--tie-breaker GATEWAY] [--reach lan|bgp|balancer|provider|dns]\n"
+     "        [--tie-breaker GATEWAY] [--strict] [--reach lan|bgp|balancer|provider|dns]\n"
      "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
      "        [--monitor] [--nodes-from FILE] [--mail ADDRESS] [--mail-server URL]\n"
      "        [--dry-run] [--yes] | FILE",
      "set up this controller with a service or plain monitoring; or join with the bundle FILE", 0,
      1,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
-           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(REACH),
-           HAS(STATE_DIR), HAS(MONITOR), HAS(NODES_FROM), HAS(MAIL), HAS(MAIL_SERVER), HAS(DRY_RUN),
-           HAS(YES), HAS(ENSURE)),
+           HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(STRICT), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
+           HAS(REACH), HAS(STATE_DIR), HAS(MONITOR), HAS(NODES_FROM), HAS(MAIL), HAS(MAIL_SERVER),
+           HAS(DRY_RUN), HAS(YES), HAS(ENSURE)),
      run_setup},
     {"node",
      "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--copy-ephor-node]\n"
@@ -167,8 +167,8 @@ static const struct subcommand subcommands[] = {
      "          trust, engine, takeover, tie-breaker, log, backup, restore, recover",
      1, 3,
      TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
-           HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA), HAS(DROP_OLD),
-           HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH), HAS(ENSURE)),
+           HAS(STRICT), HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA),
+           HAS(DROP_OLD), HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH), HAS(ENSURE)),
      run_verb},
     {"disk", "disk VERB [ARGUMENT]...", "manage shared quorum disks: format, show, free, replace",
      1, 5, TAKES(HAS(YES)), run_verb},

@@ -36,6 +36,7 @@ void controller_hosts_locate(struct core *copy, const Ephor__RollCluster *hosts)
     for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++) {
         copy->controllers[seat].may_take_over = hosts != NULL && hosts->has_tie_breaker;
         copy->controllers[seat].needs_fence = hosts != NULL && hosts->tie_breaker_fences;
+        copy->controllers[seat].uses_beacons = hosts != NULL && hosts->uses_beacons;
     }
     for (size_t i = 0; hosts != NULL && i < hosts->n_controllers; i++)
         for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++)

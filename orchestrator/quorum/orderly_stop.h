@@ -12,6 +12,7 @@ struct quorum;
 struct orderly_stop {
     uint32_t configured_lease_ms; /* 0: It stops at once. */
     uint32_t lease_ms;            /* that it asks for; 0: none */
+    int64_t begun_ms;
     bool has_begun, is_prepared;
 };
 

@@ -46,6 +46,12 @@ struct peer { /* a link to another process of this ephord */
     uint32_t instance;
 };
 
+struct resignation {      /* See pair/resignation.c. */
+    int64_t failed_ms;    /* since when the disk does not work; 0: it does */
+    bool has_given_up;    /* This lasts for the rest of the run. */
+    uint64_t obeyed_term; /* as the actor has reported last */
+};
+
 struct quorum {
     struct process *process;
     struct loop *loop;
@@ -81,6 +87,7 @@ struct quorum {
     struct linearizable_reads readers;
     struct presence_state presence;
     struct orderly_stop stop;
+    struct resignation resignation;
     struct leader_handover handover;
     struct pair pair;
     struct roll_work roll;

@@ -102,6 +102,7 @@ static void fill_report(const struct quorum *q, struct cluster_report *report)
     cluster->tie_breaker_fences = pair_fence_can_work(q);
     cluster->has_tie_breaker = votes == 2 && status.external == NULL &&
                                (members->gateway[0] != '\0' || cluster->tie_breaker_fences);
+    cluster->uses_beacons = members->uses_beacons;
     cluster->offset_ms = now_offset_ms(now_wall_ms());
 }
 

@@ -221,6 +221,7 @@ static void start_cluster(struct action *a)
     m.wanted = kind_of(body->kind);
     m.observer = is_observer(body);
     m.fences = body->fence;
+    m.strict = body->strict;
     m.author = a->author;
     if (text_parse_hex(body->fingerprint, fingerprint, sizeof(fingerprint))) {
         m.fingerprint.data = fingerprint;

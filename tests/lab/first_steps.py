@@ -102,9 +102,10 @@ def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     c1, c2 = cluster.all
     forget_everything(lab)
     wanted = (*SERVICE, *CONTROLLERS[:4], "--yes", "--tie-breaker", "10.77.0.12")
-    claim("exactly two controllers" in set_up(lab, c1, 2, *wanted, *CONTROLLERS[4:]), "three need no tie-breaker")
+    claim("two or three controllers" in set_up(lab, c1, 2, *SERVICE, *wanted[-3:]), "one needs no tie-breaker")
     claim("not an IP address" in set_up(lab, c1, 2, *wanted[:-1], "router"), "a name was accepted")
-    claim("ephorctl cluster takeover" in set_up(lab, c1, 1, *wanted), "the choice was not explained")
+    claim("ephorctl cluster takeover" in set_up(lab, c1, 1, *wanted[:-2]), "the choice was not explained")
+    claim("ephorctl cluster takeover" not in set_up(lab, c1, 1, *wanted), "the choice was made already")
     for node in ("n1", "n2"):
         shutil.copy(lab.path("ssh_key.pub"), lab.path(node, "authorized_keys"))
     set_up(lab, c1, 3, *wanted)

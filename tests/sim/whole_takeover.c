@@ -52,6 +52,7 @@ static void request(struct whole_controller *c, Ephor__ClusterVerb verb, bool ha
     r.author = author;
     r.fences = has_tie_breaker && c->whole->profile.has_fences;
     r.address = (char *)(uintptr_t)(has_tie_breaker && !r.fences ? WHOLE_GATEWAY : "");
+    r.strict = r.address[0] != '\0';
     struct process *before = whole_enter(&c->quorum);
     cluster_on_request(c->quorum.data, 0, &r);
     whole_enter(before);

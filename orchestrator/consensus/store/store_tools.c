@@ -296,10 +296,16 @@ static int write_alone(struct store *store, const Ephor__Membership *before, uin
     if (known != NULL)
         self = *known;
     self.id = controller;
+    self.is_set_aside = false;
     self.kind = self.wanted = EPHOR__MEMBER_KIND__VOTER;
     m.members = members;
     m.n_members = 1;
     m.next_id = before == NULL ? controller + 1 : before->next_id;
+    if (before != NULL) {
+        m.gateway = before->gateway;
+        m.fences = before->fences;
+        m.uses_beacons = before->uses_beacons;
+    }
     if (getrandom(&m.cluster, sizeof(m.cluster), 0) != (ssize_t)sizeof(m.cluster))
         return err_set(e, ERR_IO, "no random numbers are available");
     if (ephor__membership__get_packed_size(&m) > sizeof(bytes))

@@ -64,5 +64,7 @@ int ask_cluster_tie_breaker(const struct ctl *ctl)
         json_object_set_new(body, "fence", json_true());
     else if (strcmp(ctl->operands[1], "none") != 0)
         json_object_set_new(body, "gateway", json_string(ctl->operands[1]));
+    if (ctl->setup.is_strict)
+        json_object_set_new(body, "strict", json_true());
     return ctl_request(ctl, HANDLER_CLUSTER_TIE_BREAKER, body);
 }

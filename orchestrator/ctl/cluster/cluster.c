@@ -277,7 +277,7 @@ const struct ctl_verb cluster_verbs[] = {
     {"remove", "remove NAME [--yes]", 1, 1, ask_cluster_remove},
     {"transfer", "transfer [NAME]", 0, 1, ask_cluster_transfer},
     {"takeover", "takeover [--yes]", 0, 0, ask_cluster_takeover},
-    {"tie-breaker", "tie-breaker GATEWAY|fence|none", 1, 1, ask_cluster_tie_breaker},
+    {"tie-breaker", "tie-breaker GATEWAY|fence|none [--strict]", 1, 1, ask_cluster_tie_breaker},
     {"engine", "engine NAME [--yes]", 1, 1, ask_cluster_engine},
     {"renew", "renew [--ca-key FILE|-] [--days N] [--new-ca] [--dir DIR]", 0, 0, cluster_renew},
     {"trust", "trust FILE|- | --drop-old [--yes] [--dir DIR]", 0, 1, cluster_trust},

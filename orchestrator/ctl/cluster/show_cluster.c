@@ -80,6 +80,12 @@ static const char *external_engine(const json_t *cluster)
     return strcmp(engine, "raft") == 0 ? "" : engine;
 }
 
+static bool has_tie_breaker(const json_t *cluster)
+{
+    const json_t *tie_breaker = cluster_find_tie_breaker(cluster);
+    return json_text(tie_breaker, "gateway")[0] != '\0' || json_flag(tie_breaker, "fence");
+}
+
 /* How many voters may fail before the rest can agree on nothing. */
 static void print_tolerance(const json_t *cluster)
 {
@@ -96,37 +102,48 @@ static void print_tolerance(const json_t *cluster)
                external_engine(cluster), reached, voters);
         return;
     }
+    const json_t *pair = json_object_get(cluster, "pair");
     size_t needed = voters / 2 + 1;
     printf("%zu voter%s, %zu needed, %zu reached from here: ", voters, voters == 1 ? "" : "s",
            needed, reached);
     if (reached < needed)
         puts("no quorum.");
+    else if (voters == 2 && pair != NULL && has_tie_breaker(cluster) &&
+             json_text(pair, "tie_breaker_problem")[0] == '\0')
+        puts("if one machine fails, the other one goes on.");
     else if (reached == needed && voters > 1)
         puts("one more failure stops the cluster.");
     else
         printf("%zu more may fail.\n", reached - needed);
 }
 
-static void print_pair(const json_t *pair)
+static void print_pair(const json_t *cluster)
 {
+    const json_t *pair = json_object_get(cluster, "pair");
     if (pair == NULL)
         return;
-    bool has_tie_breaker = json_text(pair, "gateway")[0] != '\0' || json_flag(pair, "fence");
     if (json_flag(pair, "taken_over"))
         puts("One controller has taken over; the other one gets its vote back when it has caught "
              "up.");
     else if (json_flag(pair, "keeping"))
         puts("This controller keeps the addresses where they are, but cannot move or restart "
              "anything.\nIf the other machine is off, run 'ephorctl cluster takeover'.");
-    else if (!has_tie_breaker)
+    else if (!has_tie_breaker(cluster))
         puts("Each controller keeps the addresses without the other. There is no tie-breaker: if "
              "the\nactive machine fails, run 'ephorctl cluster takeover' on the other one.");
-    if (!has_tie_breaker)
+}
+
+static void print_tie_breaker(const json_t *cluster)
+{
+    const json_t *pair = json_object_get(cluster, "pair");
+    const json_t *tie_breaker = cluster_find_tie_breaker(cluster);
+    if (!has_tie_breaker(cluster) || external_engine(cluster)[0] != '\0')
         return;
-    if (json_flag(pair, "fence"))
+    if (json_flag(tie_breaker, "fence"))
         fputs("The tie-breaker is a power-off by the fence devices", stdout);
     else
-        printf("The tie-breaker is the gateway %s", json_text(pair, "gateway"));
+        printf("The tie-breaker is the gateway %s%s", json_text(tie_breaker, "gateway"),
+               json_flag(tie_breaker, "strict") ? " (strict)" : "");
     if (json_text(pair, "tie_breaker_problem")[0] != '\0') {
         fputs(", but it does not work: ", stdout);
         out_text(json_text(pair, "tie_breaker_problem"));
@@ -167,7 +184,8 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
              "here.");
     else
         print_tolerance(cluster);
-    print_pair(json_object_get(cluster, "pair"));
+    print_pair(cluster);
+    print_tie_breaker(cluster);
     print_observers(ctl, cluster);
 }
 

@@ -27,6 +27,7 @@ void print_setup_options(void)
          "Controllers (by default only this machine):\n"
          "  --controller NAME=ADDRESS  once for each, this machine first\n"
          "  --tie-breaker GATEWAY  of two controllers, the one that reaches it goes on\n"
+         "  --strict               but not after a boot, a hang or a gap in its answers\n"
          "  FILE                   on the others: the bundle that the first one wrote\n"
          "Other:\n"
          "  --config FILE          write this file (" CONFIG_PATH ")\n"

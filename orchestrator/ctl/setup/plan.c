@@ -341,10 +341,16 @@ static bool set_gateway(struct plan *plan, const char *answer)
 static bool read_tie_breaker(const struct ctl *ctl, bool may_ask, struct plan *plan)
 {
     const char *given = ctl->setup.tie_breaker;
-    if (plan->controller_count != 2 && given != NULL)
-        out_error("--tie-breaker needs exactly two controllers");
-    if (plan->controller_count != 2)
-        return given == NULL;
+    if (given == NULL && ctl->setup.is_strict) {
+        out_error("--strict needs --tie-breaker");
+        return false;
+    }
+    if (given != NULL && plan->controller_count != 2 && plan->controller_count != 3) {
+        out_error("--tie-breaker needs two or three controllers");
+        return false;
+    }
+    if (given != NULL || plan->controller_count != 2)
+        return given == NULL || set_gateway(plan, given);
     puts("Two machines: if the active one fails, run 'ephorctl cluster takeover' on the other.\n"
          "Or let the gateway decide (--tie-breaker), if machines that reach it reach each other.\n"
          "Fence devices, a witness or a shared disk can decide too; see ephorctl(8), cluster.");

@@ -291,7 +291,7 @@ static bool is_started(const struct ctl *ctl, const struct plan *plan)
     struct errbuf e;
     json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ASK_MS, &e);
     bool is_so = cluster != NULL && !needs_restart(ctl, plan) &&
-                 (plan->gateway[0] == '\0' || ensure_has_tie_breaker(cluster, plan->gateway));
+                 (plan->gateway[0] == '\0' || ensure_has_tie_breaker(ctl, cluster, plan->gateway));
     for (int i = 1; i < plan->controller_count; i++)
         is_so &= find_member(cluster, plan->controllers[i].name) != NULL;
     json_decref(cluster);

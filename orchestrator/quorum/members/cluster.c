@@ -426,36 +426,75 @@ static const char *prepare_promote(const Ephor__ClusterRequest *r, Ephor__Member
     return NULL;
 }
 
+/* A cluster that has just been founded follows the newest rules only a moment later. */
+static bool has_rules_for_beacons(const struct quorum *q, const Ephor__Membership *m)
+{
+    bool is_new = core_rules_max >= RULES_ALONE;
+    for (size_t i = 0; i < m->n_members; i++)
+        is_new &= m->members[i]->id == q->controller || m->members[i]->incarnation == 0;
+    return is_new || (q->machine.core != NULL && q->machine.core->rules >= RULES_ALONE);
+}
+
 /* The rule compares the addresses of the controllers with that of the gateway by ARP or NDP. */
-static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__ClusterRequest *r,
-                                       Ephor__Membership *m, struct change *how)
+static const char *judge_gateway(const Ephor__Membership *m, const char *gateway)
 {
     struct ip_address address;
     char host[TEXT_SIZE];
     uint16_t port;
-    bool is_set = r->address[0] != '\0';
-    size_t voters = 0; /* The second one may still have to join. */
-    for (size_t i = 0; i < m->n_members; i++)
-        voters += m->members[i]->wanted != EPHOR__MEMBER_KIND__LEARNER;
-    if (is_set && r->fences)
-        return "a pair has one tie-breaker: the gateway or the fence devices";
-    if ((is_set || r->fences) && (voters != 2 || has_external_engine(q)))
-        return "only two controllers with Raft need a tie-breaker; see 'ephorctl cluster status'";
-    if (is_set && !neighbour_parse_address(r->address, &address))
+    if (!neighbour_parse_address(gateway, &address))
         return "the gateway must be an IP address";
-    for (size_t i = 0; is_set && i < m->n_members; i++)
+    for (size_t i = 0; i < m->n_members; i++)
         if (!text_split_port(m->members[i]->address, host, sizeof(host), &port) ||
-            !neighbour_parse_address(host, &address) || strcmp(host, r->address) == 0)
+            !neighbour_parse_address(host, &address) || strcmp(host, gateway) == 0)
             return "the controllers need IP addresses, not names, and the gateway must be a third "
                    "machine";
+    return NULL;
+}
+
+static const char *judge_tie_breaker(const struct quorum *q, const Ephor__ClusterRequest *r,
+                                     const Ephor__Membership *m)
+{
+    bool has_gateway = r->address[0] != '\0', has_witness = false;
+    size_t voters = 0; /* Some may still have to join. */
+    for (size_t i = 0; i < m->n_members; i++) {
+        voters += m->members[i]->wanted != EPHOR__MEMBER_KIND__LEARNER;
+        has_witness |= m->members[i]->wanted == EPHOR__MEMBER_KIND__WITNESS;
+    }
+    bool needs_one = (voters == 2 || (voters == 3 && !has_witness)) && !has_external_engine(q);
+    if (has_gateway && r->fences)
+        return "a pair has one tie-breaker: the gateway or the fence devices";
+    if (r->strict && !has_gateway)
+        return "only a gateway can be strict";
+    if ((has_gateway || r->fences) && !needs_one)
+        return "only two or three controllers with Raft and without a witness can have a "
+               "tie-breaker; see 'ephorctl cluster status'";
+    /* The other controller would miss the beacons when it returns, and serve too. */
+    if (m->uses_beacons && m->alone_wall_ms != 0 &&
+        (r->strict || strcmp(r->address, m->gateway) != 0))
+        return "the other controller relies on the present gateway; start or remove it first";
+    return has_gateway ? judge_gateway(m, r->address) : NULL;
+}
+
+static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__ClusterRequest *r,
+                                       Ephor__Membership *m, struct change *how)
+{
+    const char *refusal = judge_tie_breaker(q, r, m);
+    if (refusal != NULL)
+        return refusal;
     message_set_text(&m->gateway, r->address);
     m->fences = r->fences;
+    m->uses_beacons = r->address[0] != '\0' && !r->strict && has_rules_for_beacons(q, m);
     if (r->fences)
         text_copy(how->text, sizeof(how->text), "the fence devices are the tie-breaker");
-    else if (is_set)
-        text_format(how->text, sizeof(how->text), "the tie-breaker is the gateway %s", r->address);
-    else
+    else if (r->address[0] == '\0')
         text_copy(how->text, sizeof(how->text), "there is no tie-breaker");
+    else
+        text_format(
+            how->text, sizeof(how->text), "the tie-breaker is the gateway %s%s", r->address,
+            m->uses_beacons ? ""
+            : r->strict
+                ? " (strict)"
+                : " (strict until all controllers are upgraded and this command is repeated)");
     return NULL;
 }
 

@@ -156,6 +156,17 @@ static void write_log(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_object_end(w);
 }
 
+static void write_tie_breaker(struct jsonw *w, const Ephor__Membership *m)
+{
+    if (m == NULL)
+        return;
+    jsonw_object(w, "tie_breaker");
+    jsonw_text(w, "gateway", m->gateway);
+    jsonw_bool(w, "fence", m->fences);
+    jsonw_bool(w, "strict", m->gateway[0] != '\0' && !m->uses_beacons);
+    jsonw_object_end(w);
+}
+
 static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
 {
     const Ephor__Membership *m = state->members;
@@ -203,6 +214,7 @@ void api_cluster(const struct view *view, struct buf *out)
         jsonw_bool(&w, "removed", quorum_loss_is_removed(feed));
         write_log(&w, state);
         write_pair(&w, state);
+        write_tie_breaker(&w, state->members);
         jsonw_object(&w, "refused_links");
         for (size_t i = 0; i < state->n_refused; i++)
             jsonw_int(&w, state->refused[i]->reason, (int64_t)state->refused[i]->count);

@@ -16,7 +16,7 @@ enum { REQUEST_NAMES_MAX = 1000 };
     X(TEXT, source, NAME_SIZE)     X(NAMES, nodes, REQUEST_NAMES_MAX) \
     X(FLAG, on, 0)                 X(FLAG, done, 0)               X(FLAG, stopped, 0) \
     X(FLAG, accept_loss, 0)        X(FLAG, allow_outage, 0)       X(FLAG, fence, 0) \
-    X(FLAG, trial, 0)              X(FLAG, force, 0) \
+    X(FLAG, trial, 0)              X(FLAG, force, 0)              X(FLAG, strict, 0) \
     X(NUMBER, number, 0)           X(NUMBER, for_ms, 0)           X(NUMBER, from_ms, 0)
 
 /* R(X, name in the code, name in metrics, path, role that it needs,
@@ -64,7 +64,7 @@ enum { REQUEST_NAMES_MAX = 1000 };
       start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, 0, HAS(reason)) \
     R(X, CLUSTER_TIE_BREAKER, "cluster_tie_breaker", "/api/v1/cluster/tie-breaker", TOKEN_ADMIN, \
       start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_TIE_BREAKER, \
-      0, HAS(gateway) | HAS(fence) | HAS(reason)) \
+      0, HAS(gateway) | HAS(fence) | HAS(strict) | HAS(reason)) \
     R(X, CLUSTER_TRANSFER, "cluster_transfer", "/api/v1/cluster/transfer", TOKEN_ADMIN, \
       start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER, 0, HAS(name) | HAS(reason))
 /* clang-format on */

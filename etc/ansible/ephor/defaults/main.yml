@@ -3,8 +3,10 @@ ephor_controllers: "{{ groups['ephor'] }}"
 # The name of this controller, and the address at which the others reach it.
 ephor_name: "{{ inventory_hostname_short }}"
 ephor_address: "{{ ansible_host | default(inventory_hostname) }}"
-# For two controllers: the address of their gateway, "fence", or "none".
+# For two or three controllers: the address of their gateway, "fence", or "none".
 ephor_tie_breaker: none
+# Makes the gateway strict; see ephorctl(8). A gateway that is strict already stays so.
+ephor_tie_breaker_strict: false
 
 # A Debian package on the machine that runs Ansible; "" installs "ephor" from your own repository.
 ephor_package: ""

@@ -7,7 +7,7 @@
       ansible.builtin.assert:
         that:
           - inventory_hostname in ephor_controllers
-          - ephor_tie_breaker == 'none' or ephor_controllers | length == 2
+          - ephor_tie_breaker == 'none' or ephor_controllers | length in [2, 3]
         quiet: true
 
     - name: Install or upgrade
@@ -46,8 +46,10 @@
       when: ephor_turn == inventory_hostname
 
     - name: Set the tie-breaker
-      ansible.builtin.command: ephorctl cluster tie-breaker {{ ephor_tie_breaker | quote }} --ensure
+      ansible.builtin.command: >-
+        ephorctl cluster tie-breaker {{ ephor_tie_breaker | quote }} --ensure
+        {{ '--strict' if ephor_tie_breaker_strict | bool else '' }}
       register: ephor_result
       changed_when: "'changed' in ephor_result.stdout_lines"
       run_once: true
-      when: ephor_controllers | length == 2
+      when: ephor_controllers | length == 2 or ephor_tie_breaker != 'none'
