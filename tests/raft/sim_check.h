@@ -24,7 +24,6 @@
 
 struct sim_committed {
     uint64_t term, committed_in, chain, payload;
-    uint16_t config; /* 0: not a change of the membership */
 };
 
 struct sim_check *sim_check_new(void);
@@ -64,7 +63,6 @@ bool sim_check_proposal_is_here(const struct sim_check *check, uint64_t payload,
 uint64_t sim_check_commit(const struct sim_check *check);          /* the highest of all */
 uint64_t sim_check_acknowledged_to(const struct sim_check *check); /* the highest index */
 uint64_t sim_check_config_index(const struct sim_check *check);    /* the newest committed one's */
-uint16_t sim_check_config_at(const struct sim_check *check, uint64_t index); /* a committed one */
 uint16_t sim_check_config(const struct sim_check *check);
 
 #endif

@@ -53,11 +53,6 @@ uint16_t sim_check_config(const struct sim_check *check)
     return check->config;
 }
 
-uint16_t sim_check_config_at(const struct sim_check *check, uint64_t index)
-{
-    return index == 0 ? 1 : check->committed[index].config;
-}
-
 struct sim_term *sim_history_term(struct sim_check *check, uint64_t term)
 {
     if (term >= check->term_capacity) {

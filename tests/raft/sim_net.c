@@ -80,7 +80,8 @@ void sim_net_deliver(struct sim_world *world, struct sim_server *server,
     struct raft_event event = {.type = RAFT_RECEIVE};
     if (world->has_trace)
         sim_trace_message(world, message, ">");
-    sim_step(world, server, &event, message, 0);
+    if (world->above == NULL || world->above->admits(world->above_data, server, message))
+        sim_step(world, server, &event, message, 0);
 }
 
 /* ---- cuts */

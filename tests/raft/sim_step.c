@@ -115,7 +115,10 @@ static void absorb_entries(struct sim_world *world, struct sim_server *server,
         write->entries[i] = entry;
         sim_log_append(&server->log, &entry);
         bool is_own = event->type != RAFT_RECEIVE || source == NULL || source->count == 0;
-        sim_check_appended(world, server, index, &entry, is_own);
+        if (!world->may_fork)
+            sim_check_appended(world, server, index, &entry, is_own);
+        else if (!is_own && source->entries[index - source->raft.index - 1].chain != chain)
+            sim_broken(world, "MATCHING", "%u appends %lu to another history", server->id, index);
     }
 }
 
@@ -238,6 +241,8 @@ static struct sim_message *message_of(struct sim_world *world, const struct sim_
     struct sim_message *message = sim_message_new(count);
     message->raft = *raft;
     message->sent_us = world->now_us;
+    message->cargo =
+        world->above == NULL ? NULL : world->above->make_cargo(world->above_data, server);
     for (uint32_t i = 0; i < count; i++) {
         const struct sim_entry *entry = sim_log_at(&server->log, raft->index + 1 + i);
         if (entry == NULL) {

@@ -118,7 +118,7 @@ static void clear(struct sim_world *world)
     world->servers_count = world->config_count = 0;
     world->now_us = 0;
     world->payloads = world->heal = world->calm_payload = world->calm_index = 0;
-    world->is_responsive = false;
+    world->is_responsive = world->may_fork = false;
     world->violated = NULL;
 }
 

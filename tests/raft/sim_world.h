@@ -77,6 +77,7 @@ struct sim_message {
     struct raft_message raft; /* `entries` and `snapshot` are filled in for the step */
     struct sim_snapshot snapshot;
     int64_t sent_us;
+    const void *cargo; /* of what stands on the log; borrowed */
     struct sim_message *next;
     uint32_t count;
     struct sim_entry entries[];
@@ -215,6 +216,9 @@ struct sim_above {
     void (*on_step)(void *data, struct sim_server *server); /* it may be another one now */
     void (*on_connected)(void *data, struct sim_server *server, uint32_t peer);
     void (*on_event)(void *data, void *event);
+    const void *(*make_cargo)(void *data, const struct sim_server *server);
+    /* Returns false if the message is not for the core. */
+    bool (*admits)(void *data, struct sim_server *server, const struct sim_message *message);
 };
 
 struct sim_check;
@@ -236,6 +240,7 @@ struct sim_world {
     uint64_t payloads;
     bool is_responsive; /* no more accidents */
     uint64_t calm_payload, calm_index;
+    bool may_fork; /* Two servers may commit different logs, so each is judged by itself. */
     bool has_trace;
     bool looks_at_consequences;    /* only what a mistake leads to counts, not the mistake itself */
     const struct sim_above *above; /* NULL: nothing stands on the log */

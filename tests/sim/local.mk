@@ -17,6 +17,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_sites.c tests/sim/whole_sites.h tests/sim/whole_takeover.c \
 	tests/sim/whole_clients.c tests/sim/whole_health.c tests/sim/whole_health.h \
 	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
+	tests/sim/whole_forks.c tests/sim/whole_forks.h tests/sim/whole_forks_check.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
 # What is the product's own. The links between controllers are played instead.
@@ -88,8 +89,8 @@ VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh 
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases gray health drills traps removal promises sites discovery pair fenced_pair}; do for n in 1 2 3 5; do \
-	  test $${s#fenced_} != pair || test $$n = 2 || continue; \
+	@for s in $${SCENARIOS:-general rolls databases gray health drills traps removal promises sites discovery pair fenced_pair forks}; do for n in 1 2 3 5; do \
+	  case $$s in *pair | forks) test $$n = 2 || continue ;; esac; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \
 	    --jobs $${JOBS:-$$(nproc)} || exit 1; \

@@ -287,8 +287,20 @@ void saved_controllers_save(const char *state_dir, const Ephor__Membership *memb
 int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
                   struct errbuf *e)
 {
-    (void)dir, (void)controller, (void)fork_index, (void)rival_term, (void)e;
-    NEVER("the log has only one history");
+    struct process *process = whole_enter(NULL);
+    struct sim_disk *disk = &process->controller->server->disk;
+    uint64_t term = 1 + (disk->term > rival_term ? disk->term : rival_term);
+    (void)dir, (void)fork_index;
+    whole_enter(process);
+    if (!process->controller->is_restarting || disk->is_failing)
+        return err_set(e, ERR_IO, "the process was killed, or the disk fails");
+    whole_trace(process->whole, "%u abandons its log", controller);
+    process->whole->totals->abandoned++;
+    sim_disk_reset(disk);
+    disk->term = term;
+    disk->lost_index = 1;
+    disk->lost_term = rival_term;
+    return ERR_OK;
 }
 
 /* ---- observers: none here */

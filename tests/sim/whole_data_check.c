@@ -12,6 +12,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/replication/replication.h"
+#include "tests/sim/whole_forks.h"
 
 #include <string.h>
 
@@ -132,6 +133,10 @@ void whole_data_check_step(struct whole *whole, const struct whole_truth *truth,
 void whole_data_check_promoted(const struct whole_node *node)
 {
     const struct whole_database *db = node->whole->database;
+    if (node->whole->forks != NULL) {
+        whole_forks_check_promoted(node);
+        return;
+    }
     for (uint32_t i = 0; i < db->write_count; i++)
         if (is_owed(&db->writes[i]) && !db->writes[i].is_dropped && !db->copies[node->index].has[i])
             sim_broken(node->whole->world, "DATA-FIRST",
@@ -142,7 +147,7 @@ void whole_data_check_promoted(const struct whole_node *node)
 void whole_data_check_discarded(const struct whole_node *node, uint16_t write)
 {
     const struct whole_write *w = &node->whole->database->writes[write];
-    if (is_owed(w))
+    if (is_owed(w) && !(w->is_contested && node->whole->forks->has_chosen))
         sim_broken(node->whole->world, "DATA-FIRST",
                    "a rejoin discards b%u:%u on %s, which was acknowledged", w->branch, w->number,
                    node->name);

@@ -5,6 +5,7 @@
 #include "tests/sim/whole_database.h"
 
 #include "orchestrator/base/text.h"
+#include "tests/sim/whole_forks.h"
 #include "tests/sim/whole_sites.h"
 
 #include <stdio.h>
@@ -84,6 +85,7 @@ static void begin_branch(struct whole_node *node)
 static bool is_connected(const struct whole_node *standby, const struct whole_node *source)
 {
     return runs(standby) && runs(source) && !standby->is_unplugged && !source->is_unplugged &&
+           !standby->whole->is_filtered && !standby->whole->link.is_split &&
            !copy_of(standby)->is_stalled && !whole_sites_separate(standby, source);
 }
 
@@ -143,19 +145,30 @@ static void acknowledge(struct whole_node *primary)
         write->is_acknowledged = write->is_of_client;
         write->is_unconfirmed = confirming < whole->profile.synchronous;
         whole->totals->writes += write->is_of_client;
+        if (whole->forks != NULL && write->is_of_client)
+            whole_forks_check_write(primary, write);
     }
+}
+
+/* With two histories, each holder of the address may have clients. */
+static bool has_clients(const struct whole_node *node)
+{
+    return node->whole->forks != NULL ? whole_node_holds(node, 0) && !node->is_unplugged
+                                      : node == whole_server_of(node->whole, 0);
 }
 
 static void on_turn(struct whole_call *call)
 {
     struct whole *whole = call->whole;
-    struct whole_node *server = whole_server_of(whole, 0);
     for (int32_t n = 0; n < whole->profile.nodes; n++) {
         whole_database_receive(&whole->nodes[n]);
-        if (&whole->nodes[n] != server) /* its clients have lost their connections */
+        if (!has_clients(&whole->nodes[n])) /* they have lost their connections */
             whole->database->copies[n].waiting = whole->database->copies[n].count;
     }
-    if (server != NULL && runs(server) && server->leads[0]) {
+    for (int32_t n = 0; n < whole->profile.nodes; n++) {
+        struct whole_node *server = &whole->nodes[n];
+        if (!has_clients(server) || !runs(server) || !server->leads[0])
+            continue;
         if (copy_of(server)->count - copy_of(server)->waiting < CLIENTS &&
             whole->database->write_count < WHOLE_WRITES - RESERVED_WRITES &&
             sim_percent(&whole->world->random, WRITE_PERCENT))

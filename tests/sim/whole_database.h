@@ -15,6 +15,8 @@ struct whole_write {
     bool is_unconfirmed; /* it was acknowledged while synchronous replication was off */
     bool is_given_up;    /* a promotion was allowed to lose it */
     bool is_dropped;     /* the primary itself has lost it */
+    bool is_contested;   /* a person has let the copies diverge, and has to choose between them */
+    uint64_t takeovers;  /* of the history in which it was acknowledged: whole_forks.h */
 };
 
 struct whole_copy { /* the data on one node; all of it is durable */

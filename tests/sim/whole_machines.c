@@ -46,7 +46,7 @@ bool whole_cable_separates(const struct whole_controller *controller,
 {
     return controller->host != machine &&
            (whole_controller_is_unplugged(controller) || controller->whole->is_filtered ||
-            (machine != NULL && machine->is_unplugged));
+            controller->whole->link.is_split || (machine != NULL && machine->is_unplugged));
 }
 
 bool whole_path_is_cut(const struct whole_controller *controller, const struct whole_node *node,
@@ -58,12 +58,13 @@ bool whole_path_is_cut(const struct whole_controller *controller, const struct w
 }
 
 /* Raft uses the same cable. Another accident that heals its links may end this cut early. */
-static void cut_log(struct whole *whole)
+void whole_machines_cut_log(struct whole *whole)
 {
     sim_net_heal(whole->world);
     for (int32_t a = 1; a <= whole->controllers_count; a++)
         for (int32_t b = 1; b <= whole->controllers_count; b++)
             whole->world->cut[a][b] =
+                (a != b && whole->is_port_closed) ||
                 whole_cable_separates(&whole->controllers[a], whole->controllers[b].host);
 }
 
@@ -76,7 +77,7 @@ void whole_machine_set_unplugged(struct whole_node *node, bool is_unplugged)
     whole->totals->unplugged += is_unplugged;
     node->is_unplugged = is_unplugged;
     if (!whole->profile.is_external)
-        cut_log(whole);
+        whole_machines_cut_log(whole);
 }
 
 void whole_machines_set_filtered(struct whole *whole, bool is_filtered)
@@ -85,5 +86,5 @@ void whole_machines_set_filtered(struct whole *whole, bool is_filtered)
         return;
     whole_trace(whole, "the packet filter is %s", is_filtered ? "closed" : "opened");
     whole->is_filtered = is_filtered;
-    cut_log(whole);
+    whole_machines_cut_log(whole);
 }

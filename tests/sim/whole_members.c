@@ -1,6 +1,5 @@
 /* The memberships in the log. The simulator of the core knows ids and kinds under a number; the
  * rest of each, such as the mark of a pair, is kept here under the same number. */
-#include "tests/raft/sim_check.h"
 #include "tests/sim/whole.h"
 
 static void *allocate(void *whole, size_t size)
@@ -58,13 +57,17 @@ uint16_t whole_members_add(struct whole *whole, const Ephor__Membership *members
 
 const Ephor__Membership *whole_members_of(const struct whole_controller *controller)
 {
+    static const Ephor__Membership none = EPHOR__MEMBERSHIP__INIT;
     struct whole *whole = controller->whole;
     uint64_t index = raft_membership_index(controller->server->raft);
     const struct sim_entry *entry = sim_log_at(&controller->server->log, index);
     if (whole->memberships[1] == NULL)
         whole->memberships[1] = make_first(whole);
-    return whole->memberships[entry != NULL ? entry->config
-                                            : sim_check_config_at(whole->world->check, index)];
+    if (raft_membership(controller->server->raft)->count == 0) /* It has abandoned its log. */
+        return &none;
+    if (entry != NULL || index == 0)
+        return whole->memberships[index == 0 ? 1 : entry->config];
+    return whole->memberships[whole_snapshot_of(whole, controller->server->snapshot.chain)->config];
 }
 
 bool whole_members_is_alone(const struct whole_controller *controller)
@@ -73,5 +76,5 @@ bool whole_members_is_alone(const struct whole_controller *controller)
     for (uint32_t i = 0; i < m->count; i++)
         if (m->members[i].id != controller->id && m->members[i].kind != RAFT_LEARNER)
             return false;
-    return true;
+    return m->count > 0;
 }

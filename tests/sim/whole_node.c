@@ -47,7 +47,8 @@ enum { FOREIGN_MAX_US = 20000000 };
 
 int64_t whole_node_uptime_us(const struct whole_node *node)
 {
-    int64_t now_us = node->is_paused ? node->paused_us : node->whole->world->now_us;
+    int64_t now_us =
+        node->is_paused && !node->is_hung ? node->paused_us : node->whole->world->now_us;
     return (now_us - node->boot_us) * (1000000 + node->ppm) / 1000000;
 }
 
@@ -84,7 +85,7 @@ void whole_node_boot(struct whole_node *node)
     if (node->is_destroyed)
         return;
     node->life++;
-    node->is_down = node->is_paused = false;
+    node->is_down = node->is_paused = node->is_hung = false;
     node->has_guard = sim_percent(&node->whole->world->random, node->whole->profile.guard);
     whole_holder_boot(node);
     node->boot_us = node->whole->world->now_us;
@@ -110,7 +111,7 @@ void whole_node_crash(struct whole_node *node)
 {
     whole_trace(node->whole, "%s is off", node->name);
     node->is_down = true;
-    node->is_paused = false;
+    node->is_paused = node->is_hung = false;
     node->life++;
     memset(node->addresses, 0, sizeof(node->addresses));
     memset(node->leads, 0, sizeof(node->leads));
@@ -132,13 +133,25 @@ void whole_node_pause(struct whole_node *node)
     whole_machine_changed(node);
 }
 
+void whole_node_hang(struct whole_node *node)
+{
+    if (node->is_down || node->is_paused)
+        return;
+    whole_trace(node->whole, "%s hangs", node->name);
+    node->is_paused = node->is_hung = true;
+    whole_machine_changed(node);
+}
+
 void whole_node_continue(struct whole_node *node)
 {
     if (!node->is_paused)
         return;
     whole_trace(node->whole, "%s continues", node->name);
-    node->boot_us += node->whole->world->now_us - node->paused_us;
-    node->is_paused = false;
+    for (int32_t v = 0; v < WHOLE_VIPS && node->is_hung; v++)
+        node->addresses[v].is_there &= whole_node_holds(node, v);
+    if (!node->is_hung)
+        node->boot_us += node->whole->world->now_us - node->paused_us;
+    node->is_paused = node->is_hung = false;
     whole_wake(node->whole, &node->wait);
     whole_machine_changed(node);
 }
@@ -148,6 +161,8 @@ void whole_node_continue(struct whole_node *node)
 bool whole_node_holds(const struct whole_node *node, int32_t vip)
 {
     const struct whole_address *address = &node->addresses[vip];
+    if (node->is_hung)
+        return address->is_there && whole_node_uptime_us(node) < address->ends_us;
     if (node->is_down || node->is_paused)
         return false;
     int64_t now_us = whole_node_uptime_us(node);

@@ -41,7 +41,7 @@ static bool is_cut(const struct whole_node *from, const struct whole_node *to)
         if (whole->cut_to[c][from->index] != whole->cut_to[c][to->index] ||
             whole->cut_from[c][from->index] != whole->cut_from[c][to->index])
             return true;
-    return whole->is_filtered || from->is_unplugged || to->is_unplugged ||
+    return whole->is_filtered || whole->link.is_split || from->is_unplugged || to->is_unplugged ||
            whole->cut_between[from->index][to->index];
 }
 

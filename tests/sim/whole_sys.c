@@ -514,8 +514,11 @@ void process_done(struct process *process)
 
 void process_restart(struct process *process)
 {
-    sim_broken(process->whole->world, "CONTRACT", "%u wants to begin anew",
-               process->controller->id);
+    if (process->whole->world->may_fork)
+        whole_controller_restart_quorum(process->controller);
+    else
+        sim_broken(process->whole->world, "CONTRACT", "%u wants to begin anew",
+                   process->controller->id);
 }
 
 const char *process_role_name(Ephor__Role role)

@@ -5,6 +5,7 @@
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
 #include "tests/sim/whole_discovery.h"
+#include "tests/sim/whole_forks.h"
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
@@ -51,8 +52,9 @@ static void clear(struct whole *whole)
     whole->database = NULL;
     whole->crowd = NULL;
     whole->health = NULL;
+    whole->forks = NULL;
     memset(whole->controllers, 0, sizeof(whole->controllers));
-    whole->is_responsive = whole->is_filtered = false;
+    whole->is_responsive = whole->is_filtered = whole->is_port_closed = false;
     whole->link = (struct whole_link){.hides_cable = false};
     whole->memberships[1] = NULL;
     whole->unrivalled.term = 0;
@@ -63,8 +65,7 @@ static void clear(struct whole *whole)
     memset(whole->places, -1, sizeof(whole->places));
     whole->outage_calls = 0;
     memset(whole->programs, 0, sizeof(whole->programs));
-    if (whole->snapshots != NULL)
-        memset(whole->snapshots, 0, whole->snapshots_capacity * sizeof(*whole->snapshots));
+    whole->snapshots = NULL;
 }
 
 static void close_world(struct sim_world *world)
@@ -79,7 +80,6 @@ static void close_world(struct sim_world *world)
         free(chunk);
     }
     free(whole->facts);
-    free(whole->snapshots);
     free(whole->links);
     whole_check_free(whole->check);
     free(whole);
@@ -213,6 +213,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_promises_run(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_run(whole);
+    else if (scenario == WHOLE_FORKS)
+        whole_forks_run(whole);
     else if (scenario == WHOLE_DISCOVERY)
         run_lies(whole, seconds);
     else if (whole->crowd != NULL)
@@ -226,6 +228,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
             whole_discovery_settle(whole);
         whole_get_well(whole);
     }
+    if (world->violated == NULL && scenario == WHOLE_FORKS)
+        whole_forks_check_end(whole);
     world->totals->seeds++;
     return world->violated == NULL;
 }
@@ -274,6 +278,9 @@ static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unp
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
 static const struct sim_total fenced_totals[] = {TOTAL(fences, true), TOTAL(takeovers, true),
                                                  TOTAL(moves, true), TOTAL(live_ms, true)};
+static const struct sim_total forks_totals[] = {
+    TOTAL(takeovers, true), TOTAL(abandoned, true),   TOTAL(writes, true), TOTAL(promotions, true),
+    TOTAL(rejoins, true),   TOTAL(lost_writes, true), TOTAL(fences, true), TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
@@ -296,6 +303,7 @@ SCENARIO(health, WHOLE_HEALTH)
 SCENARIO(gray, WHOLE_GRAY)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
+SCENARIO(forks, WHOLE_FORKS)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
@@ -311,8 +319,9 @@ static const struct sim_suite sites = {SUITE(sites, sites), .is_scripted = true,
                                        .next = &discovery};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
                                           .next = &sites};
+static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &promises};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
-                                        .next = &promises};
+                                        .next = &forks};
 static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &fenced};
 static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted = true,
                                          .next = &pair};

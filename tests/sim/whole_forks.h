@@ -1,0 +1,56 @@
+/* The scenario "forks": two machines whose controllers may both go on alone, with the database s1
+ * and the web service s2. There is no single log to judge by, so only clients and operators do. */
+#ifndef TESTS_SIM_WHOLE_FORKS_H
+#define TESTS_SIM_WHOLE_FORKS_H
+
+#include "tests/sim/whole_database.h"
+
+enum { FORKS_DATABASE, FORKS_WEB }; /* the services, and their addresses */
+enum { FORKS_MACHINES = 2, FORKS_ACTS = 64, FORKS_LOOK_MS = 50 };
+
+enum forks_tie_breaker { FORKS_BEACONS, FORKS_STRICT, FORKS_FENCE, FORKS_NO_TIE_BREAKER };
+
+/* A committed policy, request or takeover. A history is the set of its acts, one bit for each. */
+struct forks_act {
+    uint64_t chain, index;
+    const char *name;
+};
+
+struct whole_forks {
+    enum forks_tie_breaker tie_breaker;
+    bool has_begun;
+    int64_t event_us; /* of the latest fault, repair or request */
+
+    struct forks_act acts[FORKS_ACTS];
+    uint32_t act_count;
+    uint64_t takeovers, reported; /* acts */
+
+    /* These last until the pair is formed again. */
+    bool accepts_loss[FORKS_MACHINES]; /* A person has said so on this machine. */
+    bool was_split;
+
+    bool has_chosen;                  /* A person has chosen between the copies. */
+    int64_t apart_us;                 /* when the machines last could not hear each other */
+    int64_t unfit_us[FORKS_MACHINES]; /* when it last had a fault, or lacked the gateway */
+    int64_t served_us;                /* when s2 last served */
+};
+
+/* ---- whole_forks.c */
+
+void whole_forks_choose(struct whole *whole);
+void whole_forks_run(struct whole *whole);
+
+/* ---- whole_forks_check.c */
+
+/* An entry is applied. Each returns its act, or 0 if it is none. */
+uint64_t whole_forks_note_fact(struct whole *whole, uint64_t index, uint64_t chain,
+                               const struct whole_blob *bytes);
+uint64_t whole_forks_note_takeover(struct whole *whole, uint64_t index, uint64_t chain);
+
+void whole_forks_check_write(const struct whole_node *node, struct whole_write *write);
+void whole_forks_check_promoted(const struct whole_node *node);
+void whole_forks_check_now(struct whole *whole); /* after every event */
+void whole_forks_watch(struct whole *whole);     /* from now on */
+void whole_forks_check_end(struct whole *whole); /* All is well again. */
+
+#endif

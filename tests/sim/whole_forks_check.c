@@ -1,0 +1,185 @@
+/* The invariants of the scenario "forks".
+ *
+ *   ONE-HOLDER        Two machines answer for an address only while they cannot hear each other,
+ *                     and for a second afterwards. Without beacons, only a split link allows it.
+ *   ONE-PRIMARY       A primary that takes clients has all acknowledged writes, except those that a
+ *                     promotion has given up, or that a person has put at stake by --accept-loss.
+ *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made after
+ * a takeover that its history lacks. A rejoin discards only what was given up. Each policy and
+ * request is in the last history, or in a report. ACTS-IF-POSSIBLE  With beacons, s2 serves if a
+ * sound machine has had the gateway for 10 s. */
+#include "tests/sim/whole_forks.h"
+
+#include <string.h>
+
+enum { YIELDS_US = 1000000, SERVES_US = 10000000 };
+
+/* ---- acts */
+
+static uint64_t note_act(struct whole *whole, struct forks_act act)
+{
+    struct whole_forks *forks = whole->forks;
+    uint32_t i = 0;
+    while (i < forks->act_count && forks->acts[i].chain != act.chain)
+        i++;
+    if (i == FORKS_ACTS) {
+        sim_broken(whole->world, "LIVENESS", "there were %d takeovers and requests", FORKS_ACTS);
+        return 0;
+    }
+    if (i == forks->act_count)
+        forks->acts[forks->act_count++] = act;
+    return UINT64_C(1) << i;
+}
+
+uint64_t whole_forks_note_takeover(struct whole *whole, uint64_t index, uint64_t chain)
+{
+    uint64_t act = note_act(whole, (struct forks_act){chain, index, "takeover"});
+    whole->forks->takeovers |= act;
+    return act;
+}
+
+uint64_t whole_forks_note_fact(struct whole *whole, uint64_t index, uint64_t chain,
+                               const struct whole_blob *bytes)
+{
+    Ephor__Fact *fact = ephor__fact__unpack(NULL, bytes->size, bytes->bytes);
+    uint64_t act = 0;
+    if (fact->body_case == EPHOR__FACT__BODY_POLICY)
+        act = note_act(whole, (struct forks_act){chain, index, "policy"});
+    if (fact->body_case == EPHOR__FACT__BODY_REQUEST && strcmp(fact->request->author, "ann") == 0) {
+        if (whole->world->is_responsive && fact->request->accept_loss)
+            whole->forks->has_chosen = true;
+        else
+            act = note_act(whole, (struct forks_act){chain, index, "request"});
+    }
+    ephor__fact__free_unpacked(fact, NULL);
+    return act;
+}
+
+void whole_forks_check_end(struct whole *whole)
+{
+    const struct whole_forks *forks = whole->forks;
+    uint64_t known = whole->controllers[1].acts | forks->reported | forks->takeovers;
+    if (whole->controllers[1].acts != whole->controllers[2].acts)
+        sim_broken(whole->world, "SAME", "the pair is formed again from two histories");
+    for (uint32_t i = 0; i < forks->act_count; i++)
+        if ((known >> i & 1) == 0)
+            sim_broken(whole->world, "DATA-FIRST", "the %s of entry %llu is lost without a report",
+                       forks->acts[i].name, (unsigned long long)forks->acts[i].index);
+}
+
+/* ---- writes */
+
+/* Those in the history of the controller that the node obeys. */
+static uint64_t takeovers_for(const struct whole_node *node)
+{
+    return node->whole->controllers[node->who].acts & node->whole->forks->takeovers;
+}
+
+static bool lacks(const struct whole_node *node, uint32_t write)
+{
+    const struct whole_database *db = node->whole->database;
+    return !db->copies[node->index].has[write] && db->writes[write].is_acknowledged &&
+           !db->writes[write].is_given_up;
+}
+
+void whole_forks_check_write(const struct whole_node *node, struct whole_write *write)
+{
+    struct whole *whole = node->whole;
+    struct whole_database *db = whole->database;
+    write->takeovers = takeovers_for(node);
+    write->is_contested = whole->forks->accepts_loss[node->index];
+    for (uint32_t i = 0; i < db->write_count; i++) {
+        if (!lacks(node, i))
+            continue;
+        db->writes[i].is_contested |= write->is_contested;
+        if (!db->writes[i].is_contested)
+            sim_broken(whole->world, "ONE-PRIMARY", "%s takes clients without b%u:%u", node->name,
+                       db->writes[i].branch, db->writes[i].number);
+    }
+}
+
+void whole_forks_check_promoted(const struct whole_node *node)
+{
+    struct whole *whole = node->whole;
+    const struct whole_forks *forks = whole->forks;
+    for (uint32_t i = 0; i < whole->database->write_count; i++) {
+        struct whole_write *write = &whole->database->writes[i];
+        if (!lacks(node, i))
+            continue;
+        bool is_foreign = (write->takeovers & ~takeovers_for(node)) != 0 && !forks->was_split;
+        if (forks->has_chosen || (!is_foreign && whole->profile.synchronous == 0))
+            write->is_given_up = true;
+        else if (forks->accepts_loss[node->index] || write->is_contested)
+            write->is_contested = true;
+        else
+            sim_broken(whole->world, "DATA-FIRST", "%s is promoted without b%u:%u", node->name,
+                       write->branch, write->number);
+        whole->totals->lost_writes += write->is_given_up;
+    }
+}
+
+/* ---- addresses */
+
+void whole_forks_check_now(struct whole *whole)
+{
+    struct whole_forks *forks = whole->forks;
+    const struct whole_node *nodes = whole->nodes;
+    bool is_unplugged = nodes[0].is_unplugged || nodes[1].is_unplugged;
+    if (whole->link.is_split || (is_unplugged && (forks->tie_breaker == FORKS_BEACONS)))
+        forks->apart_us = whole->world->now_us;
+    for (int32_t v = 0; v < whole->profile.vips; v++)
+        if (whole->world->now_us > forks->apart_us + YIELDS_US && whole_node_holds(&nodes[0], v) &&
+            whole_node_holds(&nodes[1], v))
+            sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
+}
+
+static bool serves_web(const struct whole_node *node)
+{
+    return whole_node_holds(node, FORKS_WEB) && !node->is_unplugged && !node->is_paused &&
+           node->services[FORKS_WEB] == WHOLE_RUNS;
+}
+
+static bool is_fit(const struct whole_controller *c)
+{
+    return (c->server->state == SIM_RUNNING || c->is_restarting) && c->stop_down_us == 0 &&
+           !c->server->disk.is_failing && !c->host->is_unplugged &&
+           c->host->services[FORKS_WEB] == WHOLE_RUNS && !c->whole->link.is_gateway_cut[c->id];
+}
+
+static void check_served(struct whole *whole)
+{
+    struct whole_forks *forks = whole->forks;
+    int64_t now_us = whole->world->now_us;
+    if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
+        forks->served_us = now_us;
+    bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
+    for (int32_t n = 0; n < FORKS_MACHINES; n++) {
+        if (!is_fit(&whole->controllers[n + 1]))
+            forks->unfit_us[n] = now_us;
+        if (is_due && now_us > forks->unfit_us[n] + SERVES_US)
+            sim_broken(whole->world, "ACTS-IF-POSSIBLE",
+                       "n%d could serve s2, which is down for %lld ms", n + 1,
+                       (long long)(now_us - forks->served_us) / 1000);
+    }
+}
+
+static bool is_reunited(struct whole *whole)
+{
+    return whole_pair_is_formed(whole) && whole_leader(whole) != NULL && !whole->link.is_split;
+}
+
+static void on_look(struct whole_call *call)
+{
+    struct whole *whole = call->whole;
+    struct whole_forks *forks = whole->forks;
+    if (forks->tie_breaker == FORKS_BEACONS)
+        check_served(whole);
+    if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
+        forks->accepts_loss[0] = forks->accepts_loss[1] = forks->was_split = false;
+    whole_forks_watch(whole);
+}
+
+void whole_forks_watch(struct whole *whole)
+{
+    whole_call_in(whole, FORKS_LOOK_MS * INT64_C(1000), NULL, NULL, on_look, NULL);
+}
