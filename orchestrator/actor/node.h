@@ -147,6 +147,8 @@ struct actor_node {
     char guard_text[TEXT_SIZE]; /* why it has none */
     char frozen[TEXT_SIZE];     /* what its file "freeze" says; "": there is none */
     char claimed[TEXT_SIZE];    /* which other cluster it belongs to; "": none */
+    bool is_leaving;            /* It has reported on this channel that it is shutting down. */
+    bool was_leaving;           /* in the newest report */
     uint64_t cluster;           /* that this channel was told of as ours */
     bool has_old_gate;          /* which does not know what a cluster is */
     size_t address_count;       /* that it may have to hold, as readiness has counted them */
@@ -206,6 +208,7 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
 void node_report_up(struct actor_node *node);
 void node_frozen(struct actor_node *node, const char *text);  /* "": not any more */
 void node_claimed(struct actor_node *node, const char *text); /* "": it has no other cluster */
+void node_note_leaving(struct actor_node *node, bool is_leaving);
 void node_has_old_gate(struct actor_node *node);
 void node_note_address_count(struct actor_node *node, size_t count);
 void node_guardless(struct actor_node *node, const char *why);

@@ -154,6 +154,7 @@ struct fact {
             uint8_t promising;  /* enum promising */
             uint8_t keeping;    /* enum keeping */
             bool is_own_host;   /* That controller runs on it. */
+            bool is_leaving;    /* It is shutting down. */
         } reach;
         struct {
             uint32_t controller;

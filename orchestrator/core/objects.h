@@ -205,6 +205,9 @@ struct node {
         int64_t maintenance_until_ms; /* when it ends by itself; 0: never */
         char maintenance_author[NAME_SIZE];
         char maintenance_reason[TEXT_SIZE];
+        int64_t leaving_ms;       /* when it began to shut down (shutdown.h); 0: It has not. */
+        uint64_t leaving_term;    /* A leader has last reported that in this term. */
+        int64_t excused_until_ms; /* Its shutdown explains its problems until then. */
         /* The rest is scratch. It is carried over, too, because outages span policies. */
         int64_t fallen_ms; /* when something that should run on it failed last; 0: never */
         int64_t failed_ms; /* the same of everything that it is to blame for (common_cause.h) */
