@@ -317,7 +317,9 @@ test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
 	tests/pair/pair_fixture.c tests/pair/pair_fixture.h
+test_gateway_rule_SOURCES += tests/pair/test_resignation.c
 test_gateway_rule_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=timer_start,--wrap=link_send \
+	-Wl,--wrap=cluster_talk \
 	-Wl,--wrap=peers_send_orders,--wrap=engine_members,--wrap=engine_status,--wrap=engine_fresh_since \
 	-Wl,--wrap=engine_read_ahead,--wrap=engine_yield,--wrap=engine_go_alone
 test_grid_SOURCES = tests/unit/test_grid.c

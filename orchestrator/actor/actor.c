@@ -164,6 +164,7 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         on_lead(actor, m->lead);
         if (actor->is_keeping)
             nodes_describe_holders(actor, &heard);
+        heard.obeyed_term = nodes_obeyed_term(actor);
         heard.overload = actor->overload;
         link_send(actor->quorum, MESSAGE_OF(LEAD_HEARD, lead_heard, &heard), -1);
         actor->overload[0] = '\0';

@@ -195,8 +195,10 @@ static bool read_held(struct actor_node *node, char *rest, bool is_same)
     refuse_unguarded_ports(node);
     /* After a line of an earlier term, another session may have led there and given promises. */
     if (is_last && text_parse_int(words[3], 0, INT64_MAX, &epoch) &&
-        (uint64_t)epoch == node->actor->term)
+        (uint64_t)epoch == node->actor->term) {
+        node->obeyed_term = node->actor->term;
         promises_note_answer(node);
+    }
     if (is_last && node->has_news && node->phase == NODE_OPEN)
         lease_sender_beat(node);
     lease_sender_resume(node->actor);

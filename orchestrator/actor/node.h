@@ -123,6 +123,7 @@ struct actor_node {
     uint64_t outranked_term; /* in which the node told us that others have the word */
     int64_t outranked_ms;    /* ... for the first time */
     uint64_t rival_epoch;    /* ... and in which epoch they have it */
+    uint64_t obeyed_term;    /* in which it has last carried out a line */
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
     struct node_promises promises;
@@ -196,6 +197,9 @@ void node_close_session(struct actor_node *node);
 void nodes_hurry(struct actor *actor);
 
 /* ---- node_standing.c */
+/* Returns the present term if every node with an address has accepted it, and otherwise 0. */
+uint64_t nodes_obeyed_term(const struct actor *actor);
+
 /* It answers on its lease channel, and has seen this epoch. */
 void node_answers(struct actor_node *node, uint64_t epoch);
 void node_outranked(struct actor_node *node, uint64_t epoch, const char *text);

@@ -103,3 +103,18 @@ void nodes_describe_holders(const struct actor *actor, Ephor__LeadHeard *heard)
             heard->outranked_epoch = node->rival_epoch;
     }
 }
+
+uint64_t nodes_obeyed_term(const struct actor *actor)
+{
+    if (!actor->is_leading || actor->orders_term != actor->term)
+        return 0;
+    for (const struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        if (node->obeyed_term == actor->term)
+            continue;
+        FOR_EACH_ORDER (node, pending)
+            if (pending->kind == EPHOR__ORDER_KIND__HOLD ||
+                pending->kind == EPHOR__ORDER_KIND__RELEASE)
+                return 0;
+    }
+    return actor->term;
+}

@@ -210,12 +210,35 @@ static bool find_hosts(const struct core *core, const struct needed *needed,
     return all != 0;
 }
 
-uint32_t weak_points_find(const struct machine *machine, const char *engine,
-                          struct weak_point points[WEAK_POINTS_MAX])
+/* ---------------------------------------------------------------- a strict gateway */
+
+static bool find_strict_gateway(const struct core *core, const Ephor__RollCluster *hosts,
+                                struct weak_point *point)
+{
+    struct names services = {.count = 0};
+    if (hosts == NULL || !hosts->has_tie_breaker || hosts->tie_breaker_fences ||
+        hosts->uses_beacons || core->rules < RULES_ALONE || !is_whole_pair(core))
+        return false;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct service *s = core_service(core, i);
+        if (!s->is_observed && s->vips != NONE && has_lease(core_vip(core, s->vips)))
+            add_service(&services, s);
+    }
+    point->services = services.count;
+    text_format(point->text, sizeof(point->text),
+                _("a hang of the active machine would interrupt %s, because the tie-breaker is "
+                  "strict; 'ephorctl cluster tie-breaker GATEWAY' changes that"),
+                end_services(&services));
+    return services.count > 0;
+}
+
+uint32_t weak_points_find(const struct machine *machine, const Ephor__RollCluster *hosts,
+                          const char *engine, struct weak_point points[WEAK_POINTS_MAX])
 {
     if (machine->core == NULL)
         return 0;
     struct needed needed = find_needed(machine, engine != NULL);
     uint32_t count = find_leases(machine->core, &needed, engine, &points[0]);
-    return count + find_hosts(machine->core, &needed, &points[count]);
+    count += find_hosts(machine->core, &needed, &points[count]);
+    return count + find_strict_gateway(machine->core, hosts, &points[count]);
 }

@@ -6,15 +6,16 @@
 
 #include "orchestrator/machine/machine.h"
 
-enum { WEAK_POINTS_MAX = 2 };
+enum { WEAK_POINTS_MAX = 3 };
 
 struct weak_point {
     uint32_t services;        /* how many it concerns */
     char text[3 * LINE_SIZE]; /* the failures, some of the services, and the first one's reason */
 };
 
-/* `engine` is the name of the external one, or NULL for Raft. Returns how many were written. */
-uint32_t weak_points_find(const struct machine *machine, const char *engine,
-                          struct weak_point points[WEAK_POINTS_MAX]);
+/* `hosts` may be NULL. `engine` is the name of the external one, or NULL for Raft. Returns how many
+ * were written. */
+uint32_t weak_points_find(const struct machine *machine, const Ephor__RollCluster *hosts,
+                          const char *engine, struct weak_point points[WEAK_POINTS_MAX]);
 
 #endif

@@ -16,6 +16,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/roll_work.c orchestrator/quorum/roll_work.h \
 	orchestrator/quorum/members/certificate.c orchestrator/quorum/members/certificate.h \
 	orchestrator/quorum/members/cluster.c orchestrator/quorum/members/cluster.h \
+	orchestrator/quorum/members/votes.c orchestrator/quorum/members/votes.h \
+	orchestrator/quorum/pair/resignation.c orchestrator/quorum/pair/resignation.h \
 	orchestrator/quorum/members/cluster_feed.c \
 	orchestrator/quorum/members/cluster_links.c \
 	orchestrator/quorum/members/cluster_members.c \

@@ -3,7 +3,11 @@
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/members/votes.h"
 #include "orchestrator/quorum/quorum.h"
+
+/* The other half of the supervisor's limit is left for long leases. */
+enum { RESIGN_MAX_MS = 2500 };
 
 struct others { /* the members that vote, including witnesses, without this controller */
     uint32_t count, linked;
@@ -59,6 +63,53 @@ static bool lacks_lease(const struct core *core, uint32_t lease_ms)
     return false;
 }
 
+/* A partner that has just returned counts, because it is about to get its vote. */
+static bool can_resign(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    const Ephor__ClusterMember *self = roster_find(m, q->controller);
+    if (self == NULL || self->kind != EPHOR__MEMBER_KIND__VOTER || !q->is_storage_ok ||
+        !votes_may_shrink(q) || now_mono_ms() - q->stop.begun_ms >= RESIGN_MAX_MS)
+        return false;
+    for (size_t i = 0; i < m->n_members; i++) {
+        const Ephor__ClusterMember *other = m->members[i];
+        uint32_t seat = cluster_seat_of(q, other->id);
+        if (other != self && votes_is_entitled(other) &&
+            (!cluster_is_linked(q, other->id) || seat > CONTROLLERS_MAX ||
+             q->machine.core->controllers[seat - 1].is_stopping))
+            return false;
+    }
+    return true;
+}
+
+static bool reaches_holders(const struct core *core, uint32_t seat, uint32_t own_seat)
+{
+    for (int32_t i = 0; i < core_vip_count(core); i++) {
+        int32_t holder = core_vip(core, i)->holder;
+        if (holder != NONE && core_node(core, holder)->reach_by[own_seat - 1] == REACH_UP &&
+            core_node(core, holder)->reach_by[seat - 1] != REACH_UP)
+            return false;
+    }
+    return true;
+}
+
+/* Only another leader can withdraw this vote. It must know of the stop, or it could hand the
+ * leadership back, and it must be logged in to the nodes, or leases would expire. */
+static void hand_over(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    const Ephor__Membership *m = engine_members(q->engine);
+    if (!q->is_leading || q->change_is_pending || !core->controllers[q->seat - 1].is_stopping)
+        return;
+    for (size_t i = 0; i < m->n_members; i++) {
+        uint32_t id = m->members[i]->id;
+        if (id != q->controller && m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER &&
+            reaches_holders(core, cluster_seat_of(q, id), q->seat) &&
+            engine_transfer(q->engine, id) == ERR_OK)
+            return;
+    }
+}
+
 static bool is_prepared(struct quorum *q)
 {
     const struct core *core = q->machine.core;
@@ -82,7 +133,13 @@ static bool is_prepared(struct quorum *q)
 
 void orderly_stop_work(struct quorum *q)
 {
-    if (!q->stop.has_begun || q->stop.is_prepared || !is_prepared(q))
+    if (!q->stop.has_begun || q->stop.is_prepared)
+        return;
+    if (can_resign(q)) {
+        hand_over(q);
+        return;
+    }
+    if (!is_prepared(q))
         return;
     Ephor__Stop stop = EPHOR__STOP__INIT;
     q->stop.is_prepared = true;

@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
+#include "orchestrator/quorum/members/votes.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <stdlib.h>
@@ -99,8 +100,9 @@ static void fill_report(const struct quorum *q, struct cluster_report *report)
     engine_status(q->engine, &status);
     cluster->term = q->term;
     cluster->quorum = status.external != NULL ? 1 : votes / 2 + 1;
-    cluster->tie_breaker_fences = pair_fence_can_work(q);
-    cluster->has_tie_breaker = votes == 2 && status.external == NULL &&
+    bool may_become_pair = votes == 3 && votes_may_shrink(q);
+    cluster->tie_breaker_fences = may_become_pair ? members->fences : pair_fence_can_work(q);
+    cluster->has_tie_breaker = (votes == 2 || may_become_pair) && status.external == NULL &&
                                (members->gateway[0] != '\0' || cluster->tie_breaker_fences);
     cluster->uses_beacons = members->uses_beacons;
     cluster->offset_ms = now_offset_ms(now_wall_ms());

@@ -70,6 +70,10 @@ static void send_append(struct raft *raft, struct raft_update *update, uint32_t 
     m->flight = p->flight;
     m->has_lost = progress_must_remind(raft, p);
     m->count = count;
+    /* If this leader lost the entry that leaves it the only voter, it would need the vote of a
+     * server that has a longer log, and that cannot campaign itself. */
+    if (raft->config.index > raft->persisted && membership_quorum(&raft->config.membership) == 1)
+        m->after = raft->write;
     progress_sent(raft, p, count);
 }
 

@@ -272,16 +272,33 @@ void failure_world_open(struct failure_world *w, struct core *core,
 
 /* ---------------------------------------------------------------- controllers */
 
-/* A tie-breaker tells the loss of a whole machine, but not that of a controller alone. */
+/* Without beacons, a tie-breaker notices only the loss of a whole machine. */
 static bool is_tie_broken(struct failure_world *w)
 {
     const struct core *core = w->simulation.core;
     uint32_t lost = find_lost_half(w);
     if (lost == 0 || !core->controllers[lost - 1].may_take_over)
         return false;
-    if (controllers_node(core, lost) == NONE || !is_node_lost(w, controllers_node(core, lost)))
+    if (core->controllers[lost - 1].uses_beacons)
+        return true;
+    int32_t node = controllers_node(core, lost);
+    if (node == NONE || !is_node_lost(w, node))
         return false;
-    return !core->controllers[lost - 1].needs_fence || !fails_if(w, COMMANDS_FENCE_FAILS);
+    return !core->controllers[lost - 1].needs_fence ||
+           (core_node(core, node)->fence_timeout_ms > 0 && core->fences_max > 0 &&
+            !fails_if(w, COMMANDS_FENCE_FAILS));
+}
+
+/* Of three controllers with a tie-breaker, two are a pair long before the next failure. */
+static void shrink_to_pair(struct failure_world *w)
+{
+    struct controller_state *controllers = w->simulation.core->controllers;
+    uint32_t running = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        running += controllers[seat - 1].votes && is_running(w, seat);
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX && running == 2; seat++)
+        if (controllers[seat - 1].may_take_over && !is_running(w, seat))
+            controllers[seat - 1].votes = false;
 }
 
 /* Where only some controllers run a check, the one that takes over gets the same answers. */
@@ -345,6 +362,7 @@ static void fail_controllers(struct failure_world *w, uint32_t seats)
         report_lost_quorum(w, seats);
         return;
     }
+    shrink_to_pair(w);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         running |= (uint32_t)is_running(w, seat) << seat;
     bool is_elected = leader != core->leader;

@@ -118,7 +118,7 @@ def the_standby_of_a_pair_may_fail(lab: Any) -> None:
 def the_last_controller_of_a_pair_may_restart(lab: Any) -> None:
     cluster = form(lab)
     start_client(lab)
-    cluster["c2"].stop()
+    cluster["c2"].kill()
     cluster["c1"].in_log("there is no leader: extending leases")
     cluster["c1"].kill()
     cluster["c1"].start()

@@ -55,6 +55,7 @@ import outages  # noqa: E402,F401
 import pair  # noqa: E402,F401
 import pair_fence  # noqa: E402,F401
 import pair_ipv6  # noqa: E402,F401
+import pair_votes  # noqa: E402,F401
 import partitions  # noqa: E402,F401
 import passive  # noqa: E402,F401
 import policy  # noqa: E402,F401

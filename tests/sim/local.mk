@@ -53,6 +53,7 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job_standby.c orchestrator/quorum/peers/relay.c \
 	orchestrator/checker/job_verdicts.c \
 	orchestrator/checker/job_window.c \
+	orchestrator/quorum/members/votes.c orchestrator/quorum/pair/resignation.c \
 	orchestrator/checker/jobs.c \
 	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \

@@ -7,6 +7,7 @@
 #include "orchestrator/consensus/store/store.h"
 #include "orchestrator/quorum/members/engine_request.h"
 #include "orchestrator/quorum/members/saved_controllers.h"
+#include "orchestrator/quorum/pair/resignation.h"
 #include "orchestrator/quorum/peers/relay.h"
 #include "tests/sim/whole.h"
 
@@ -112,6 +113,8 @@ static void on_talk(struct whole_call *call)
         policy_proposals_on_refused(call->process->data, head.from, talk->forward_refused);
     else if (talk->body_case == EPHOR__TALK__BODY_RELAYED_RESULTS)
         relay_receive(call->process->data, head.from, talk->relayed_results);
+    else if (talk->body_case == EPHOR__TALK__BODY_RESIGNATION)
+        resignation_on_talk(call->process->data, head.from, talk->resignation);
     ephor__talk__free_unpacked(talk, NULL);
 }
 

@@ -183,6 +183,26 @@ TEST(test_a_new_leader_acts_and_leases_need_a_quorum)
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
 }
 
+TEST(test_three_controllers_with_a_tie_breaker_become_a_pair)
+{
+    open_bench();
+    seat_controllers("VVV");
+    for (int i = 0; i < 3; i++)
+        b.core->controllers[i].may_take_over = true;
+    play_pair(c1, c2);
+    ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
+}
+
+TEST(test_only_beacons_replace_a_controller_whose_machine_runs, .rows = 2)
+{
+    open_bench();
+    seat_controllers("VV");
+    b.core->controllers[0].may_take_over = true;
+    b.core->controllers[0].uses_beacons = _i == 0;
+    play_pair(c1, web_on_n1);
+    ck_assert_int_eq(web->result == OUTCOME_MOVED, _i == 0);
+}
+
 TEST(test_promises_keep_an_address_while_its_partners_live)
 {
     draft.guarded_lease_ms = 1000;

@@ -34,6 +34,8 @@ static void put_three_members(struct store *store)
         pointers[i] = &members[i];
     }
     m.cluster = 77;
+    m.gateway = (char *)"192.0.2.1";
+    m.fences = m.uses_beacons = true;
     m.next_id = 4;
     m.members = pointers;
     m.n_members = 3;
@@ -202,6 +204,8 @@ TEST(a_lost_majority_is_left_behind)
     ck_assert_uint_ne(before->cluster, 77);
     ck_assert_str_eq(before->members[0]->name, "c1");
     ck_assert_uint_eq(before->next_id, 4);
+    ck_assert_str_eq(before->gateway, "192.0.2.1");
+    ck_assert(before->fences && before->uses_beacons);
     ephor__membership__free_unpacked(before, NULL);
 }
 

@@ -224,6 +224,15 @@ TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
     expect_weak_point(&play, NULL);
     core->controllers[2].is_member = false; /* a pair */
     expect_weak_point(&play, NULL);
+    Ephor__RollCluster hosts = EPHOR__ROLL_CLUSTER__INIT;
+    hosts.has_tie_breaker = true;
+    play.feed.state->hosts = &hosts;
+    expect_weak_point(
+        &play, "a hang of the active machine would interrupt web, because the tie-breaker is "
+               "strict; 'ephorctl cluster tie-breaker GATEWAY' changes that");
+    hosts.uses_beacons = true;
+    expect_weak_point(&play, NULL);
+    play.feed.state->hosts = NULL;
     feed_close(&play.feed);
 }
 

@@ -82,7 +82,10 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
         if (!seat->is_taken)
             continue;
         text_copy(c->name, sizeof(c->name), seat->name);
-        if (c->votes && !seat->votes && core->rules >= RULES_PAIR)
+        if (c->votes && !seat->votes && c->is_stopping && core->rules >= RULES_ALONE)
+            journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name,
+                        "stops, and has no vote until it is back");
+        else if (c->votes && !seat->votes && core->rules >= RULES_PAIR)
             journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
                         "has no vote until it is back: %s has taken over", core->leader_name);
         c->looks = seat->looks;

@@ -133,7 +133,8 @@ static json_t *compare(struct analysis *fresh, struct analysis *active)
 static json_t *report_weak_points(const struct machine *machine, const char *engine)
 {
     struct weak_point points[WEAK_POINTS_MAX];
-    uint32_t count = weak_points_find(machine, engine[0] == '\0' ? NULL : engine, points);
+    uint32_t count = weak_points_find(machine, machine->rolling.cluster,
+                                      engine[0] == '\0' ? NULL : engine, points);
     json_t *list = json_array();
     for (uint32_t i = 0; i < count; i++)
         json_array_append_new(list, json_pack("{s:i, s:s}", "services", (int)points[i].services,

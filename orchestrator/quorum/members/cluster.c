@@ -8,6 +8,7 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/engine_request.h"
+#include "orchestrator/quorum/members/votes.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/raft/raft.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
@@ -17,10 +18,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-enum {
-    CAUGHT_UP = 128, /* entries that a member may be behind when it gets its vote */
-    WAITING_MAX = 8,
-};
+enum { WAITING_MAX = 8 };
 
 /* ---------------------------------------------------------------- answers */
 
@@ -40,7 +38,7 @@ struct change { /* proposed and not yet decided; one at a time */
     bool is_asked; /* somebody waits for the answer */
     uint32_t from;
     uint64_t sequence;
-    char text[256]; /* of success */
+    char text[VOTES_TEXT_SIZE]; /* of success */
 };
 
 struct waiting_change {
@@ -118,7 +116,7 @@ static void on_changed(void *data, int err, uint64_t index)
     else if (err != ERR_OK && err != ERR_CANCELED && q->is_leading &&
              engine_members(q->engine)->is_pair)
         refuse_waiting(q);
-    /* A duty that has failed would fail again at once; it is repeated within a second. */
+    /* A duty that has failed would fail again at once; it is repeated with the next beat. */
     bool goes_on = err == ERR_OK || change->is_asked || q->waiting_changes != NULL;
     free(change);
     if (goes_on)
@@ -191,70 +189,6 @@ static bool introduce_self(struct quorum *q, const Ephor__Membership *now)
     return true;
 }
 
-static bool is_caught_up(const struct quorum *q, const Ephor__ClusterMember *member)
-{
-    struct engine_peer peer;
-    struct engine_status status;
-    engine_status(q->engine, &status);
-    /* A controller that does not know of a takeover could still take over itself. */
-    uint64_t least_index = engine_members(q->engine)->alone_wall_ms != 0 ? status.members_index : 0;
-    return engine_peer(q->engine, member->id, &peer) && !peer.is_snapshotting &&
-           peer.match_index >= least_index && now_mono_ms() - peer.answered_ms < 2 * q->fresh_ms &&
-           peer.match_index + CAUGHT_UP >= engine_commit_index(q->engine);
-}
-
-/* Whoever knows only older rules ends as soon as it has the log: its vote would only be missed. A
- * witness follows none. */
-static bool follows_rules(const struct quorum *q, const Ephor__ClusterMember *member)
-{
-    const struct core *core = q->machine.core;
-    if (core == NULL || member->wanted == EPHOR__MEMBER_KIND__WITNESS || member->seat == 0 ||
-        member->seat > CONTROLLERS_MAX)
-        return true;
-    const struct controller_state *c = &core->controllers[member->seat - 1];
-    return c->presence == PRESENCE_THERE && c->rules >= core->rules;
-}
-
-static bool has_external_engine(const struct quorum *q)
-{
-    struct engine_status status;
-    engine_status(q->engine, &status);
-    return status.external != NULL;
-}
-
-static bool is_fit_for_pair(const struct quorum *q, const Ephor__Membership *m)
-{
-    for (size_t i = 0; i < m->n_members; i++)
-        if (m->members[i]->kind != m->members[i]->wanted ||
-            m->members[i]->kind == EPHOR__MEMBER_KIND__WITNESS)
-            return false;
-    return roster_voters(m) == 2 && !has_external_engine(q) && q->machine.core != NULL &&
-           q->machine.core->rules >= RULES_PAIR;
-}
-
-/* The only voter relies on the mark at once, since the other machine may fail again before the next
- * change. That one cannot yet: this leader could lose the entry in a crash, and go on alone. */
-static bool promote_who_caught_up(struct quorum *q, const Ephor__Membership *now)
-{
-    for (size_t i = 0; i < now->n_members; i++) {
-        const Ephor__ClusterMember *member = now->members[i];
-        if (member->kind != EPHOR__MEMBER_KIND__LEARNER || member->wanted == member->kind ||
-            member->incarnation == 0 || !is_caught_up(q, member) || !follows_rules(q, member))
-            continue;
-        Ephor__Membership *m = message_copy(now);
-        struct change how = {0};
-        m->members[i]->kind = member->wanted;
-        m->alone_wall_ms = 0;
-        m->is_pair = is_fit_for_pair(q, m);
-        m->marked_only = m->is_pair ? q->controller : 0;
-        text_format(how.text, sizeof(how.text), "controller %s has caught up and votes now",
-                    member->name);
-        propose(q, m, how);
-        return true;
-    }
-    return false;
-}
-
 static bool admit_unmet(struct quorum *q, const Ephor__Membership *now)
 {
     const Ephor__ClusterMember *member = roster_find(now, q->unmet_id);
@@ -271,32 +205,27 @@ static bool admit_unmet(struct quorum *q, const Ephor__Membership *now)
     return true;
 }
 
-/* A change of the voters applies before it is committed, and may need only one of the two. So the
- * mark is set for both and cleared by changes of its own, which need both. */
-static void mark_pair(struct quorum *q, bool is_pair)
-{
-    Ephor__Membership *m = message_copy(engine_members(q->engine));
-    struct change how = {0};
-    PRE(m != NULL);
-    m->is_pair = is_pair;
-    m->marked_only = 0;
-    text_copy(how.text, sizeof(how.text),
-              is_pair ? "the two controllers are a pair: each keeps the addresses without the other"
-                      : "the pair is suspended for a change of the cluster");
-    propose(q, m, how);
-}
-
 void cluster_work(struct quorum *q)
 {
     const Ephor__Membership *now = engine_members(q->engine);
     if (!q->is_leading || q->change_is_pending || q->waiting_changes != NULL)
         return;
-    if (!introduce_self(q, now) && !admit_unmet(q, now) && !promote_who_caught_up(q, now) &&
-        (!now->is_pair || now->marked_only != 0) && is_fit_for_pair(q, now))
-        mark_pair(q, true);
+    if (introduce_self(q, now) || admit_unmet(q, now))
+        return;
+    struct change how = {0};
+    Ephor__Membership *m = votes_next_change(q, how.text);
+    if (m != NULL)
+        propose(q, m, how);
 }
 
 /* ---------------------------------------------------------------- operators */
+
+static bool has_external_engine(const struct quorum *q)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    return status.external != NULL;
+}
 
 static uint32_t free_seat(const Ephor__Membership *m)
 {
@@ -391,16 +320,19 @@ static const char *prepare_remove(struct quorum *q, const Ephor__ClusterRequest 
     const Ephor__ClusterMember *gone = roster_find_name(m, r->name);
     if (gone == NULL)
         return "there is no controller and no observer of that name; see ephorctl cluster status";
-    size_t kept = 0;
+    size_t kept = 0, entitled = 0;
     for (size_t i = 0; i < m->n_members; i++) {
         Ephor__ClusterMember *member = m->members[i];
         if (member == gone)
             continue;
         m->members[kept++] = member;
+        entitled += votes_is_entitled(member);
     }
     m->n_members = kept;
-    if (kept == 1) /* There is no controller left that could rejoin. */
+    if (entitled == 1) /* There is no controller left that could rejoin. */
         m->alone_wall_ms = 0;
+    for (size_t i = 0; i < kept && entitled == 1; i++)
+        m->members[i]->is_set_aside = false;
     ephor__cluster_member__free_unpacked((Ephor__ClusterMember *)(uintptr_t)gone, NULL);
     text_format(how->text, sizeof(how->text), "controller %s was removed", r->name);
     return leaves_a_quorum(q, m)
@@ -550,7 +482,9 @@ void cluster_on_request(struct quorum *q, uint32_t from, const Ephor__ClusterReq
         transfer(q, from, r);
     } else if (q->is_leading && !q->change_is_pending && engine_members(q->engine)->is_pair &&
                !registry_work_is_for(q, r) && keep_waiting(q, from, r)) {
-        mark_pair(q, false);
+        struct change how = {0};
+        Ephor__Membership *m = votes_suspend_pair(q, how.text);
+        propose(q, m, how);
     } else if (q->is_leading && !q->change_is_pending) {
         if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_ENGINE)
             engine_request_start(q, from, r, cluster_go_on);

@@ -1,5 +1,5 @@
 /* The cluster as this controller sees it: members, links to them, what operators ask for, and what
- * a leader does by itself: admit a member's storage, give it its vote when it has caught up. */
+ * a leader does by itself: admit a member's storage, and change the votes (votes.h). */
 #ifndef QUORUM_MEMBERS_CLUSTER_H
 #define QUORUM_MEMBERS_CLUSTER_H
 
@@ -22,7 +22,7 @@ void cluster_watch(struct quorum *quorum);
 /* The log says who is in the cluster. */
 void cluster_on_members(struct quorum *quorum, const Ephor__Membership *members);
 
-/* A leader's duties; called when something may have come of them, and once a second. */
+/* A leader's duties; called when something may have come of them, and at each beat. */
 void cluster_work(struct quorum *quorum);
 
 /* An operator's request, from the status process or (from > 0) forwarded by another controller. */

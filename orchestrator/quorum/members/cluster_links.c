@@ -8,6 +8,8 @@
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/leader_change.h"
 #include "orchestrator/quorum/members/saved_controllers.h"
+#include "orchestrator/quorum/members/votes.h"
+#include "orchestrator/quorum/pair/resignation.h"
 #include "orchestrator/quorum/peers/relay.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -41,6 +43,8 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         login_tests_on_request(q, from, talk->login_test);
     else if (talk->body_case == EPHOR__TALK__BODY_LOGIN_RESULT)
         login_tests_on_result(q, from, talk->login_result);
+    else if (talk->body_case == EPHOR__TALK__BODY_RESIGNATION)
+        resignation_on_talk(q, from, talk->resignation);
     ephor__talk__free_unpacked(talk, NULL);
 }
 
@@ -51,7 +55,8 @@ static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const
     if (channel == MESH_WATCH) {
         observers_on_frame(q->observers, from, bytes, size);
     } else if (channel == MESH_LOG) {
-        engine_receive(q->engine, from, bytes, size);
+        if (votes_may_exchange(q, from))
+            engine_receive(q->engine, from, bytes, size);
         leader_change_look(q);
     } else {
         on_talk(q, from, bytes, size);

@@ -181,7 +181,8 @@ static void keep(struct quorum *q, uint64_t term)
 void pair_work(struct quorum *q)
 {
     struct engine_status status;
-    if (!roster_is_pair_for(engine_members(q->engine), q->controller) || q->is_leading) {
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller) || q->is_leading ||
+        q->resignation.has_given_up) {
         stop_keeping(q);
         return;
     }

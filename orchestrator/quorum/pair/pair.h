@@ -3,7 +3,7 @@
  *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
  *   pair_fence.c     Fence devices as the tie-breaker.
  *   takeover.c       One controller goes on alone, and what happens if both did.
- * All of it applies only while the members are marked as a pair for this controller; see cluster.c.
+ * All of it applies only while the members are marked as a pair for this controller; see votes.h.
  */
 #ifndef QUORUM_PAIR_PAIR_H
 #define QUORUM_PAIR_PAIR_H
@@ -81,6 +81,7 @@ bool pair_fence_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
 
 /* ---- takeover.c */
 enum takeover_cause {
+    TAKEOVER_BY_CONSENT,  /* The other controller has given up; see resignation.h. */
     TAKEOVER_BY_GATEWAY,  /* The other controller cannot have decided anything alone. */
     TAKEOVER_AS_STAND_IN, /* It may have, so this log may be stale. */
 };

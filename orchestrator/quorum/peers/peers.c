@@ -35,6 +35,7 @@ static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
     q->leads_unheard = 0;
     if (heard->overload[0] != '\0')
         fast_timing_note_overload(q, heard->overload);
+    q->resignation.obeyed_term = heard->obeyed_term;
     pair_on_lead_heard(q, heard);
 }
 

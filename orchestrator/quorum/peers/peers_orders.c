@@ -208,7 +208,8 @@ static void add_order(void *data, const struct order *order)
         to->acquire = order->acquire;
         to->missed = order->is_missed;
         to->probe = order->acquire && !vip->is_proven;
-        to->strict = order->is_strict;
+        to->strict = order->is_strict || (order->kind == ORDER_RELEASE &&
+                                          engine_members(list->quorum->engine)->may_be_kept);
         fill_partners(&list->orders[list->count - 1], core, vip);
         fill_provider(list->quorum, order, to);
         if (order->kind == ORDER_RELEASE && order->heir != NONE) {
@@ -293,10 +294,10 @@ static uint64_t digest_orders(const struct order_list *list)
     uint64_t digest = list->quorum->machine.policy_index;
     for (size_t i = 0; i < list->count; i++) {
         const Ephor__Order *o = &list->orders[i].message;
-        const uint64_t numbers[] = {(uint64_t)o->kind,       o->id,
-                                    (uint64_t)o->acquire,    (uint64_t)o->missed,
-                                    (uint64_t)o->probe,      o->short_lease_ms,
-                                    (uint64_t)o->unpublished};
+        const uint64_t numbers[] = {(uint64_t)o->kind,        o->id,
+                                    (uint64_t)o->acquire,     (uint64_t)o->missed,
+                                    (uint64_t)o->probe,       o->short_lease_ms,
+                                    (uint64_t)o->unpublished, (uint64_t)o->strict};
         digest = XXH3_64bits_withSeed(numbers, sizeof(numbers), digest);
         digest = XXH3_64bits_withSeed(o->node, strlen(o->node), digest);
         digest = XXH3_64bits_withSeed(o->vip, strlen(o->vip), digest);

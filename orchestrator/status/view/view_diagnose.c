@@ -49,9 +49,10 @@ struct problem view_storage_problem(const struct view *view)
 
 uint32_t view_weak_points(const struct view *view, struct weak_point points[WEAK_POINTS_MAX])
 {
+    const Ephor__RollCluster *hosts = view->feed->state == NULL ? NULL : view->feed->state->hosts;
     return view->loss.is_lost
                ? 0
-               : weak_points_find(&view->feed->machine, engine_of(view->feed), points);
+               : weak_points_find(&view->feed->machine, hosts, engine_of(view->feed), points);
 }
 
 bool view_diagnose_certificate(const struct view *view, const Ephor__ClusterMember *member,
