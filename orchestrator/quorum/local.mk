@@ -1,6 +1,7 @@
 # Floor 4: the quorum process.
 noinst_LIBRARIES += libquorum.a
 libquorum_a_SOURCES = \
+	orchestrator/quorum/catch_up.c orchestrator/quorum/catch_up.h \
 	orchestrator/quorum/clock_health.c orchestrator/quorum/clock_health.h \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/connectivity.h \
 	orchestrator/quorum/connectivity_report.c orchestrator/quorum/connectivity_report.h \

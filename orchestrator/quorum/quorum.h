@@ -10,6 +10,7 @@
 
 #include "orchestrator/consensus/engine.h"
 #include "orchestrator/machine/machine.h"
+#include "orchestrator/quorum/catch_up.h"
 #include "orchestrator/quorum/clock_health.h"
 #include "orchestrator/quorum/connectivity.h"
 #include "orchestrator/quorum/fast_timing.h"
@@ -76,6 +77,7 @@ struct quorum {
 
     bool is_storage_ok;
     char storage_text[ERR_TEXT_SIZE];
+    struct catch_up catch_up;
     struct clock_health clock_health;
     struct fast_timing fast;
     struct freeze freeze;

@@ -11,7 +11,7 @@
 
 enum { RETRY_MS = 10000 }; /* as after any refused login: see actor/node.c */
 
-static uint64_t add_file(uint64_t stamp, const char *path)
+uint64_t key_watch_stamp_file(uint64_t stamp, const char *path)
 {
     struct stat file;
     if (stat(path, &file) != 0)
@@ -28,9 +28,9 @@ static uint64_t stamp_of(const struct conf_local *local)
         const struct conf_ssh *ssh = &local->ssh[i];
         /* Hundreds of nodes may have the same files, from a template. */
         if (i == 0 || strcmp(ssh->key_path, ssh[-1].key_path) != 0)
-            stamp = add_file(stamp, ssh->key_path);
+            stamp = key_watch_stamp_file(stamp, ssh->key_path);
         if (i == 0 || strcmp(ssh->known_hosts_path, ssh[-1].known_hosts_path) != 0)
-            stamp = add_file(stamp, ssh->known_hosts_path);
+            stamp = key_watch_stamp_file(stamp, ssh->known_hosts_path);
     }
     return stamp;
 }

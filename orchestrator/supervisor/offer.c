@@ -79,6 +79,10 @@ void offer_compare(struct supervisor *s)
     int64_t begin_ms = now_mono_ms();
     if (s->compare_ms == 0) /* it was read just now */
         s->compare_ms = begin_ms + COMPARE_MS;
+    uint64_t stamp = key_watch_stamp_file(0, s->conf_path);
+    if (s->file_stamp != 0 && stamp != s->file_stamp && s->compare_ms > begin_ms + COMPARE_SOON_MS)
+        s->compare_ms = begin_ms + COMPARE_SOON_MS;
+    s->file_stamp = stamp;
     if (begin_ms < s->compare_ms || supervisor_observes(s))
         return;
     conf_report_init(&report);

@@ -14,6 +14,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+/* Without a leader or a disk no policy is adopted. systemd must not end ephord for that. */
+enum { POLICY_MS = 10000 };
+
 void children_report(struct supervisor *s, Ephor__Role role, const Ephor__Message *m, int fd)
 {
     for (uint32_t i = 0; i < s->child_count; i++)
@@ -75,7 +78,11 @@ void supervisor_on_change(struct supervisor *s)
                 s->is_policy_accepted ? "active" : "not adopted yet");
     reload_report(s);
     reload_socket_answer(s);
-    if (up == s->child_count && s->is_policy_accepted && !s->is_ready_reported) {
+    if (up < s->child_count || s->is_ready_reported)
+        return;
+    if (s->ready_ms == 0)
+        s->ready_ms = now_mono_ms() + POLICY_MS;
+    if (s->is_policy_accepted || now_mono_ms() >= s->ready_ms) {
         s->is_ready_reported = true;
         notify_send(&s->notify, "READY=1");
         log_info("ready", "all %u processes are up", up);

@@ -59,6 +59,8 @@ static void on_watch(void *data)
         offer_compare(s);
         key_watch_compare(s);
         logins_watch(s);
+        if (!s->is_ready_reported)
+            supervisor_on_change(s);
     }
     memory_tidy(&s->memory);
 }

@@ -103,6 +103,7 @@ struct supervisor {
     int64_t watched_ms;
     struct timer *stop_limit;
     bool is_stopping, is_policy_accepted, is_ready_reported;
+    int64_t ready_ms;       /* when it is ready even without a policy; 0: not all are up yet */
     bool is_preparing_stop; /* It is stopping, and waits for the quorum process. */
     bool is_reload_open;
     uint64_t trial_sequence; /* of the last PolicyApply that was only a trial */
@@ -115,6 +116,7 @@ struct supervisor {
     struct reload_socket reload_socket;
     int64_t compare_ms;    /* when it is read next */
     int64_t soon_until_ms; /* It is read more often until then. */
+    uint64_t file_stamp;   /* of the main file at the last look; 0: there was none */
     uint64_t key_stamp;    /* of the SSH files that were read last */
     int64_t key_retry_ms;  /* when they are tested again; 0: the actor has them */
     bool has_key_noted;    /* last_reload_text is about these files */
@@ -153,6 +155,7 @@ void children_close(struct supervisor *supervisor);
 
 /* key_watch.c */
 void key_watch_reset(struct supervisor *supervisor); /* the actor is about to get the SSH files */
+uint64_t key_watch_stamp_file(uint64_t stamp, const char *path); /* It changes with the file. */
 void key_watch_compare(struct supervisor *supervisor);
 
 /* logins.c; `fresh` NULL: only the SSH files have changed. `then` may be called at once. */

@@ -51,7 +51,7 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \
 	orchestrator/checker/job_duty.c orchestrator/checker/job_relay.c \
 	orchestrator/checker/job_standby.c orchestrator/quorum/peers/relay.c \
-	orchestrator/checker/job_verdicts.c \
+	orchestrator/checker/job_verdicts.c orchestrator/quorum/catch_up.c \
 	orchestrator/checker/job_window.c \
 	orchestrator/quorum/members/votes.c orchestrator/quorum/pair/resignation.c \
 	orchestrator/checker/jobs.c \

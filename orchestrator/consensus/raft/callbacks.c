@@ -142,7 +142,7 @@ static void hand_on_entry(struct raft_engine *engine)
 bool report_entries(struct raft_engine *engine)
 {
     bool is_all = true;
-    for (int n = 0; engine->applied < engine->apply_to; n++) {
+    for (int n = 0; engine->applied < engine->apply_to && !engine->is_overruled; n++) {
         is_all = n < APPLY_MAX || engine->is_closing;
         if (!is_all)
             break;

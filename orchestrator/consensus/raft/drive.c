@@ -70,6 +70,7 @@ static void follow_membership(struct raft_engine *engine)
 static void keep_truncation(struct raft_engine *engine, uint64_t from)
 {
     struct draft *draft = &engine->draft;
+    engine->is_overruled |= from <= engine->apply_to;
     log_cache_truncate(&engine->cache, from);
     if (draft->truncate_from == 0 || from < draft->truncate_from)
         draft->truncate_from = from;
@@ -88,6 +89,7 @@ static void keep_install(struct raft_engine *engine, const struct raft_update *u
     free(draft->install);
     draft->install = snapshot;
     if (!u->keeps_suffix) {
+        engine->is_overruled |= snapshot->index <= engine->apply_to;
         log_cache_reset(&engine->cache, snapshot->index + 1);
         draft->truncate_from = 1;
         draft->append_first = 0;

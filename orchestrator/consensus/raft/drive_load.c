@@ -133,6 +133,24 @@ int drive_load(struct raft_engine *engine, struct errbuf *e)
     return ERR_OK;
 }
 
+static void on_newest_row(void *data, const struct journal_row *row)
+{
+    *(struct journal_row *)data = (struct journal_row){.index = row->index, .term = row->term};
+}
+
+/* Only committed entries have journal rows, so the commit index needs no write of its own. The
+ * journal may have outlived the entry, after damage or in an abandoned history. */
+uint64_t drive_recall_applied(const struct raft_engine *engine)
+{
+    uint64_t snapshot_index = raft_snapshot(engine->raft)->index;
+    struct journal_row row = {.index = 0};
+    struct errbuf e;
+    bool is_in_log = store_journal_read(engine->store, 1, on_newest_row, &row, &e) == ERR_OK &&
+                     row.index > snapshot_index && row.index <= raft_last_index(engine->raft) &&
+                     raft_term_of(engine->raft, row.index) == row.term;
+    return is_in_log ? row.index : snapshot_index;
+}
+
 static uint64_t draw_seed(void)
 {
     uint64_t seed = 0;

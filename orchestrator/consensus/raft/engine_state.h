@@ -66,6 +66,7 @@ struct raft_engine {
     struct buf incoming; /* chunks of a snapshot */
 
     uint64_t apply_to, applied;
+    bool is_overruled; /* A leader has replaced entries that an earlier run knew as committed. */
     bool is_leading;   /* and its user was told so */
     bool has_led;      /* in this run, and heard of no other leader since */
     uint64_t led_term; /* in which it leads, or led last */
@@ -101,6 +102,9 @@ struct raft_params drive_params(const struct engine_params *params,
 
 /* Read what the storage holds and start the core with it; blocking. */
 int drive_load(struct raft_engine *engine, struct errbuf *e);
+
+/* Returns the newest entry that an earlier run is known to have applied; blocking. */
+uint64_t drive_recall_applied(const struct raft_engine *engine);
 
 /* The members before any configuration entry; heap. NULL: out of memory. */
 Ephor__Membership *drive_first_membership(const struct raft_engine *engine);

@@ -177,6 +177,11 @@ static void turn(struct raft_engine *engine)
 {
     if (engine->is_closing)
         return;
+    if (engine->is_overruled) {
+        if (engine->storage_err != ERR_CORRUPT)
+            report_storage(engine, ERR_CORRUPT, "the leader lacks entries that were applied here");
+        return;
+    }
     if (engine->members_changed)
         report_members(engine);
     if (!report_entries(engine))
@@ -360,6 +365,7 @@ static int raft_engine_open(struct loop *loop, const struct engine_params *param
     engine->applied = engine->apply_to > 0 ? 0 : raft_first_index(engine->raft) - 1;
     if (engine->apply_to == 0) /* otherwise the snapshot brings it */
         roster_init(&engine->applied_roster, 0, drive_first_membership(engine));
+    engine->apply_to = drive_recall_applied(engine);
     drive_arm(engine);
     start_soon(engine, 0);
     *result = engine;
@@ -482,7 +488,8 @@ static void raft_engine_snapshot(void *self, uint64_t index, const void *bytes, 
     struct raft_engine *engine = self;
     size_t packed_size;
     PRE(index <= engine->applied);
-    if (engine->has_failed || index <= engine->snapshots.index)
+    if (engine->has_failed || index <= engine->snapshots.index ||
+        index > raft_applied(engine->raft))
         return;
     uint64_t membership_index;
     const Ephor__Membership *members = roster_at(&engine->applied_roster, index, &membership_index);

@@ -34,6 +34,7 @@ bool raft_engine_wants_snapshot(const void *self)
     const struct raft_engine *engine = self;
     /* Whoever has not been told its members yet could not keep them in it. */
     return !engine->has_failed && engine->applied_roster.now->n_members > 0 &&
+           engine->applied <= raft_applied(engine->raft) &&
            snapshot_plan_wants(&engine->snapshots, engine->applied, engine->cache.size_bytes);
 }
 
@@ -41,7 +42,7 @@ uint64_t raft_engine_commit_index(const void *self)
 {
     const struct raft_engine *engine = self;
     uint64_t commit = raft_commit(engine->raft);
-    return commit > engine->applied ? commit : engine->applied;
+    return commit > engine->apply_to ? commit : engine->apply_to;
 }
 
 uint64_t raft_engine_incarnation(const void *self)

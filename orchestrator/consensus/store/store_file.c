@@ -233,10 +233,10 @@ int store_file_sync(const char *path, struct errbuf *e)
     return err;
 }
 
-static int open_database(const char *path, sqlite3 **db, struct errbuf *e)
+static int open_database(const char *path, const char *vfs, sqlite3 **db, struct errbuf *e)
 {
     *db = NULL;
-    int rc = sqlite3_open_v2(path, db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+    int rc = sqlite3_open_v2(path, db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, vfs);
     if (*db == NULL)
         return err_set(e, ERR_NOMEM, "open %s: out of memory", path);
     if (rc != SQLITE_OK) {
@@ -298,7 +298,7 @@ static int create(const char *dir, const char *path, uint32_t controller, bool j
     if (fd < 0)
         return set_errno(e, errno, "create", new_path);
     close(fd);
-    err = open_database(new_path, &db, e);
+    err = open_database(new_path, NULL, &db, e);
     if (err == 0)
         err = fill_new(db, controller, joins, new_path, e);
     sqlite3_close(db);
@@ -428,6 +428,22 @@ static int complete_meta(sqlite3 *db, const char *path, struct errbuf *e)
                    "open", path, e);
 }
 
+/* Processes share the index of the write-ahead log through a file, which needs free space. The VFS
+ * "unix-excl" keeps it in memory instead, and locks other processes out. */
+static int open_despite_full_disk(const char *path, sqlite3 **db, struct errbuf *e)
+{
+    int err = open_database(path, NULL, db, e);
+    if (err != ERR_OK ||
+        sqlite3_exec(*db, "PRAGMA schema_version", NULL, NULL, NULL) != SQLITE_IOERR_SHMSIZE)
+        return err;
+    log_warning("store",
+                "the disk of %s is full: free some space; backups of the log fail until ephord "
+                "is restarted after that",
+                path);
+    sqlite3_close(*db);
+    return open_database(path, "unix-excl", db, e);
+}
+
 int store_file_open(const char *dir, uint32_t controller, bool joins, sqlite3 **db,
                     struct errbuf *e)
 {
@@ -441,7 +457,7 @@ int store_file_open(const char *dir, uint32_t controller, bool joins, sqlite3 **
     if (err == 0)
         err = store_wal_check(wal, e);
     if (err == 0)
-        err = open_database(path, db, e);
+        err = open_despite_full_disk(path, db, e);
     if (err != 0)
         return err;
     err = store_file_check_format(*db, path, e);

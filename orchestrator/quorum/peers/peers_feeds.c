@@ -198,7 +198,7 @@ static void send_policy(struct quorum *q, struct peer *peer, bool is_graft)
     const struct machine *machine =
         peer->role == EPHOR__ROLE__ACTOR ? quorum_newest(q) : &q->machine;
     const struct shared_bytes *policy = machine->shared_policy;
-    if (machine->core == NULL || peer->link == NULL)
+    if (machine->core == NULL || peer->link == NULL || q->catch_up.is_running)
         return;
     if (peer->role == EPHOR__ROLE__CHECKER && assignments_make(q, &assignments))
         adopted.assignment = &assignments.message;
@@ -300,7 +300,7 @@ void peers_send_verdicts(struct quorum *q)
 {
     struct verdict_batch batch;
     const struct core *core = q->machine.core;
-    if (core == NULL)
+    if (core == NULL || q->catch_up.is_running)
         return;
     batch.quorum = q;
     ephor__verdicts__init(&batch.message);

@@ -293,6 +293,8 @@ static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
 {
     char text[LINE_SIZE];
     bool is_asked = offer->asked;
+    if (!is_asked && q->machine.core != NULL && q->catch_up.leader_until_ms != 0)
+        return false; /* The active policy may be yet to come. */
     if (stands_without(q) != NULL) {
         reply(q, false, offer->sequence, true, stands_without(q));
     } else if (is_in_force(q, offer)) {
