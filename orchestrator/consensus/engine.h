@@ -147,13 +147,13 @@ struct engine_status {
     bool has_standby;       /* another voter reaches that engine, as far as the engine can tell */
     const char *unused;     /* the engine of `setup` while the cluster runs Raft; else NULL */
     /* Only with Raft; otherwise 0: */
-    bool has_own_vote;  /* in the present term, durable or not */
-    uint64_t own_term;  /* see raft_own_term */
-    int64_t contact_ms; /* see raft_contact_ms; 0: there is no leader */
-    int64_t proven_ms;  /* see raft_proven_ms; 0: there is no proof */
-    int64_t heard_ms;   /* see raft_heard_ms */
-    uint64_t
-        rival_term; /* of the other controller of a pair, if both took over and that one wins */
+    bool has_own_vote;     /* in the present term, durable or not */
+    uint64_t own_term;     /* see raft_own_term */
+    int64_t contact_ms;    /* see raft_contact_ms; 0: there is no leader */
+    int64_t proven_ms;     /* see raft_proven_ms; 0: there is no proof */
+    int64_t heard_ms;      /* see raft_heard_ms */
+    uint64_t rival_term;   /* the last one in the log of another history that wins over this one */
+    uint32_t rival_weight; /* of another history that this generation has met; see lineage.h */
 };
 void engine_status(const struct engine *engine, struct engine_status *status);
 
@@ -171,6 +171,9 @@ bool engine_peer(const struct engine *engine, uint32_t id, struct engine_peer *p
 
 /* Vote for itself in a new term above that one, unless a leader was heard recently. */
 void engine_stand(struct engine *engine, uint64_t above);
+
+/* Sets the weight that messages claim for this history; see lineage.h. */
+void engine_set_weight(struct engine *engine, uint32_t weight);
 
 /* Leave campaigns to the other voter, or no longer. */
 void engine_yield(struct engine *engine, bool yields);

@@ -89,6 +89,29 @@ struct fallback {               /* The default timing replaces the fast profile 
     char reason[TEXT_SIZE];
 };
 
+/* This says what a sole voter has done with data. The numbers are in the log. */
+enum stake { STAKE_NONE, STAKE_SERVED, STAKE_FENCED, STAKE_PROMOTED };
+
+/* This says why services with data are held. A later reason replaces an earlier one. */
+enum data_hold {
+    DATA_HOLD_NONE,
+    DATA_HOLD_RESTARTED, /* The partner may have switched this machine off. */
+    DATA_HOLD_STALE,     /* The partner may have decided alone. */
+    DATA_HOLD_RIVAL,     /* It has done so. */
+};
+
+struct parting { /* One controller of a pair decides alone; see data_hold.h. */
+    uint64_t generation;
+    uint64_t index;      /* The partner may lack the entries from this one on. */
+    uint64_t term_index; /* Orders before this entry may predate another history. */
+    uint8_t partner;     /* This is its seat, or 0 once it is back or was removed. */
+    uint8_t hold;        /* enum data_hold */
+    uint8_t stake;       /* enum stake */
+    bool is_presumed;    /* Nothing has confirmed that the partner is off. */
+    bool is_accepted;    /* An operator has ended a hold. */
+    bool is_serving;     /* It has served data since its controller last started. */
+};
+
 struct sites { /* See sites.h. */
     uint8_t count, controller_count;
     char names[SITES_MAX][NAME_SIZE];
@@ -114,6 +137,7 @@ struct core {
     });
     STRUCT_GROUP(state, {
         struct fallback fallback;
+        struct parting parting;
         struct budget fences;          /* Rule 23 has begun these. */
         uint32_t rules;                /* The cluster follows this version. */
         bool is_controller_list_known; /* Until then, every controller that reports counts. */
@@ -249,6 +273,9 @@ static inline bool service_has_start(const struct service *service)
 {
     return service->run == RUN_ACTIVE || service->can_promote;
 }
+
+/* Does the service need a confirmed stop, or has it replication? */
+bool service_has_data(const struct core *core, int32_t service);
 
 /* Returns the state on which the controllers have agreed. They vote on whether the target serves,
  * so a critical finding about one that does counts as a warning. */

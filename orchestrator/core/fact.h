@@ -27,6 +27,7 @@ enum fact_kind {
     FACT_OVERLOAD,
     FACT_READY,
     FACT_POSITIONS,
+    FACT_HISTORY,
 };
 
 /* X(name, its name in the enum Verb of the messages). FENCE switches a node off; FENCED declares
@@ -96,6 +97,19 @@ struct member_position { /* what the position command of one member printed: pos
     const char *problem; /* why there is none; "": there is */
     const char *written; /* a recent one that it printed while it was not a standby; "": none */
     int64_t written_age_ms;
+};
+
+struct history_change { /* See data_hold.h. */
+    enum { HISTORY_PARTING, HISTORY_REUNION, HISTORY_DROPPED, HISTORY_ACCEPTED } kind;
+    uint64_t generation; /* of a parting or a reunion */
+    const char *name;    /* of the operator who accepts a loss */
+    /* of a parting */
+    uint64_t index, run;
+    uint32_t controller, partner; /* seats */
+    bool is_stale, is_presumed, has_rival;
+    /* of a dropped history */
+    uint32_t stake;
+    bool was_serving;
 };
 
 /* All pointers are borrowed for the step. Strings are never NULL. */
@@ -205,6 +219,7 @@ struct fact {
             const struct census_change *changes;
             uint32_t count;
         } census;
+        struct history_change history;
     };
 };
 

@@ -57,6 +57,8 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
+	orchestrator/core/rules/data_hold.c orchestrator/core/rules/data_hold.h \
+	orchestrator/core/rules/data_choice.c orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \

@@ -155,6 +155,9 @@ struct node_outage {          /* Scratch of diagnosis/outage.c. */
     bool is_growing; /* the last change of `lost` was an increase */
 };
 
+/* Has a node run without a break since before a data hold? LOST: It was unreachable by then. */
+enum boot_proof { BOOT_LOST, BOOT_UNSEEN, BOOT_SAME, BOOT_CHANGED };
+
 struct node {
     STRUCT_GROUP(policy, {
         char name[NAME_SIZE];
@@ -190,6 +193,7 @@ struct node {
         int64_t asked_ms;
         char reach_text[TEXT_SIZE];
         char frozen[TEXT_SIZE]; /* the text of its file "freeze"; "": There is none. */
+        uint8_t boot_proof;     /* enum boot_proof, while data is held */
         uint8_t fence;          /* enum fence */
         uint8_t fence_rule;     /* enum rule: why fencing has not begun, as the journal says */
         uint64_t fence_order;   /* of the running attempt */
@@ -329,6 +333,7 @@ struct service_more {
         int64_t after_ms;        /* its deadline */
         int64_t better_since_ms; /* 0: No member is better. */
         struct site_state site;
+        bool is_contested;    /* Rule 47 holds it. */
         struct budget lapses; /* see lapses.h */
         uint8_t stretches;    /* Because of them, its leases are doubled so many times. */
     });

@@ -12,6 +12,7 @@
 #include "orchestrator/core/recovery/restart.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -213,6 +214,9 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
         journal_reply(effects, false, "there is no service '%s'", f->request.service);
         return;
     }
+    if (data_choice_answers(core, i, f, effects) ||
+        data_choice_refuses(core, dependency_head(core, i), effects))
+        return;
     i = dependency_head(core, i); /* those that belong together move as one */
     struct service *s = core_service(core, i);
     if (s->is_spread || s->is_observed) {
@@ -346,6 +350,9 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
         break;
     case FACT_POSITIONS:
         replication_apply(core, f, effects);
+        break;
+    case FACT_HISTORY:
+        parting_apply(core, &f->history, effects);
         break;
     case FACT_CENSUS:
         observer_census_apply(core, f, effects);

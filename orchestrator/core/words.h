@@ -276,7 +276,11 @@ enum dependency_kind {
     X(44, LAPSES, "lease-lapses",                                                                  \
       "a service that repeatedly leaves working members gets longer leases")                       \
     X(45, UNPROVEN, "unproven-check",                                                              \
-      "a new or changed check causes no action until it has passed once")
+      "a new or changed check causes no action until it has passed once")                          \
+    X(46, STALE_HISTORY, "stale-history",                                                          \
+      "a service with data is left alone while the other controller may have moved it")            \
+    X(47, TWO_HISTORIES, "two-histories",                                                          \
+      "if two copies of its data may have been written to, a person chooses one")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

@@ -375,6 +375,7 @@ int ask_cluster_remove(const struct ctl *ctl);
 int ask_cluster_promote(const struct ctl *ctl);
 int ask_cluster_engine(const struct ctl *ctl);
 int ask_cluster_transfer(const struct ctl *ctl);
+int ask_cluster_clear_dropped(const struct ctl *ctl);
 int ask_cluster_takeover(const struct ctl *ctl);
 int ask_cluster_tie_breaker(const struct ctl *ctl);
 

@@ -17,6 +17,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/machine.c \
 	orchestrator/machine/same_numbers.c orchestrator/machine/machine.h \
 	orchestrator/machine/machine_snapshot.c \
+	orchestrator/machine/histories.c orchestrator/machine/histories.h \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \
 	orchestrator/machine/policy/changed_checks.c orchestrator/machine/policy/changed_checks.h \

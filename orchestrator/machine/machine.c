@@ -5,6 +5,7 @@
 #include "orchestrator/machine/adoption.h"
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/histories.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -32,6 +33,7 @@ void machine_close(struct machine *machine)
     notifications_close(&machine->notifications);
     timeline_close(&machine->timeline);
     moves_close(&machine->moves);
+    ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
     machine_init(machine);
 }
 
@@ -245,6 +247,9 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
         bool is_new = source_facts_apply(machine, message, effects);
         if (adopted != NULL)
             *adopted = is_new;
+    } else if (message->body_case == EPHOR__FACT__BODY_HISTORY_CHANGE &&
+               machine->core->rules >= RULES_ALONE && fact_has_times(message)) {
+        histories_apply(machine, message, effects);
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);
@@ -262,6 +267,7 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
         notifications_settle(&machine->notifications, machine->core,
                              fact_has_times(message) ? message->at_ms : machine->core->at_ms,
                              machine->wall_ms, effects);
+    histories_note_entry(machine, message, effects);
     timeline_end_entry(machine, message, effects);
     moves_note(&machine->moves, machine->core, effects, index, machine->timeline.wall_ms);
 }

@@ -64,6 +64,8 @@ struct machine {
     struct spent_tickets spent_tickets;
     struct timeline timeline;
     struct moves moves;
+    Ephor__DroppedHistories *dropped; /* NULL: There are none. See histories.h for these two. */
+    uint64_t changed_index;
     struct recheck recheck;
     struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
     struct author authors[AUTHORS_MAX];

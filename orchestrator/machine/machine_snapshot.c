@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/machine/adoption.h"
+#include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -78,6 +79,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot_write(machine->core, snapshot.core.data);
         add_authors(machine, messages, &snapshot);
         add_observers(machine, messages, &snapshot);
+        snapshot.dropped = machine->dropped;
+        snapshot.changed_index = machine->changed_index;
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
         announcements_to_snapshot(&machine->announcements, &snapshot);
@@ -170,6 +173,9 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     for (size_t i = 0; i < snapshot->n_spent_tickets; i++)
         spent_tickets_add(&machine->spent_tickets, snapshot->spent_tickets[i]);
     timeline_restore(machine, snapshot->timeline);
+    ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
+    machine->dropped = snapshot->dropped == NULL ? NULL : message_copy(snapshot->dropped);
+    machine->changed_index = snapshot->changed_index;
     moves_restore(&machine->moves, snapshot);
     registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,
                      snapshot->next_observer);

@@ -167,6 +167,7 @@ struct raft_event {
         struct {
             const struct raft_membership *membership; /* It is borrowed. */
             uint32_t size;
+            bool may_be_stale; /* RAFT_GO_ALONE: The log need not have all committed entries. */
         } change;
         uint32_t transfer_to; /* With 0, the most up-to-date voter is chosen. */
         struct {

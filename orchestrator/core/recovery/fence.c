@@ -7,6 +7,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
@@ -335,6 +336,7 @@ static void begin(struct core *core, int32_t i, const struct decision *d, struct
         budget_spend(&core->fences, core->at_ms);
     fence_set(node, FENCE_RUNNING, core->at_ms + node->fence_timeout_ms + ORDER_SLACK_MS);
     node->fence_order = core->index;
+    parting_note_fence(core, false);
     stale_node(core, i);
     journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, node->name, "%s (rule %d, %s)", d->text,
                 RULE_FENCE, rule_name(RULE_FENCE));
@@ -368,6 +370,7 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
     node->fence_author[0] = '\0';
     text_copy(node->fence_text, sizeof(node->fence_text), how);
     fence_set(node, FENCE_DONE, core->at_ms);
+    parting_note_fence(core, true);
     if (node->reach != REACH_DOWN)
         node->reach_since_ms = core->at_ms;
     node->reach = REACH_DOWN;
@@ -513,6 +516,7 @@ void fence_note_boot(struct core *core, int32_t i, uint64_t boot, struct effects
     struct node *node = core_node(core, i);
     if (node->fence == FENCE_RUNNING && node->boot != 0 && node->boot != boot)
         end_well(core, i, "it has restarted", effects);
+    parting_note_boot(core, i, boot, effects);
     node->boot = boot;
 }
 

@@ -17,6 +17,7 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
     r->is_pinned = request != NULL ? request->request.node[0] != '\0'
                                    : r->is_planned && promotion_is_pinned((enum rule)s->rule);
     r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
+    r->is_chosen = false;
     r->accepts_loss = request != NULL && request->request.accepts_loss;
 }
 
@@ -31,7 +32,7 @@ bool move_compare_begin(struct core *core, int32_t service)
 {
     struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
-    if (r == NULL || r->is_confirmed)
+    if (r == NULL || r->is_confirmed || r->is_chosen)
         return false;
     s->phase = PHASE_COMPARING;
     s->order = core->index;

@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/replication/rejoin.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/state/stale.h"
 
 /* On a node that is being switched off nothing new begins, and on one that is off nothing until it
@@ -173,11 +174,30 @@ static void ask_orders(const struct core *core, core_order_fn *emit, void *data)
     }
 }
 
-void core_orders(const struct core *core, core_order_fn *emit, void *data)
+static void list_orders(const struct core *core, core_order_fn *emit, void *data)
 {
     vip_orders(core, emit, data);
     service_orders(core, emit, data);
     restart_orders(core, emit, data);
     fence_orders(core, emit, data);
     ask_orders(core, emit, data);
+}
+
+struct order_filter {
+    const struct core *core;
+    core_order_fn *emit;
+    void *data;
+};
+
+static void emit_unless_held(void *data, const struct order *order)
+{
+    const struct order_filter *filter = data;
+    struct order allowed = *order;
+    if (!data_hold_covers(filter->core, order) || data_hold_restrict(filter->core, &allowed))
+        filter->emit(filter->data, &allowed);
+}
+
+void core_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    list_orders(core, emit_unless_held, &(struct order_filter){core, emit, data});
 }

@@ -19,6 +19,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -46,12 +47,13 @@ static int64_t align_vips(struct core *core, int32_t service, bool *grants, stru
     int64_t wake_ms = NEVER_MS;
     struct decision automatic = {.wake_ms = NEVER_MS};
     bool is_automatic = !s->is_observed && decide_is_automatic(core, service, NULL, &automatic);
+    bool restores = is_automatic || data_hold_may_restore(core, service);
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         struct vip *vip = core_vip(core, i);
         if (vip_wants_regrant(core, vip) && (s->is_observed || vip->holder == node)) {
             vip_grant(core, vip, vip->holder, effects);
             *grants = true;
-        } else if (vip->holder == node && !s->is_observed && vip_may_put_back(vip, is_automatic)) {
+        } else if (vip->holder == node && !s->is_observed && vip_may_put_back(vip, restores)) {
             int64_t due_ms = vip_put_back_due_ms(core, vip); /* rule 15 */
             if (due_ms <= core->at_ms) {
                 vip_put_back(core, vip, effects);
@@ -148,6 +150,20 @@ static bool advance_steady(struct core *core, int32_t service, struct effects *e
     return grants; /* another lease is waited for for longer or shorter */
 }
 
+/* Rules 46 and 47: what is open stands still, and at most an address returns to its place. */
+static void settle_held(struct core *core, int32_t service, struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    struct decision d;
+    bool grants;
+    decide_service(core, service, NULL, &d);
+    report_hold(s, &d, effects);
+    s->rule = (uint8_t)d.rule;
+    data_hold_postpone(core, s, false);
+    s->wake_ms = data_hold_may_restore(core, service) ? align_vips(core, service, &grants, effects)
+                                                      : NEVER_MS;
+}
+
 /* ---------------------------------------------------------------- all of it */
 
 static void end_late_hook(struct core *core, int32_t service, struct effects *effects)
@@ -219,6 +235,10 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     const struct service *s = core_service(core, service);
     int limit = TRANSITIONS_MAX + (s->is_spread ? 4 * core_vip_count(core) : 0);
     bool moved = false;
+    if (data_hold_applies(core, service)) {
+        settle_held(core, service, effects);
+        return false;
+    }
     shared_cause_review(core, s);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         for (int n = 0; restart_advance(core, i, effects); n++) {
@@ -262,6 +282,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         PRE(n < TRANSITIONS_MAX);
         moved = true;
     }
+    parting_note_service(core, service);
     if (effects != NULL && effects->settled_count++ < SETTLED_MAX)
         effects->settled[effects->settled_count - 1] = service;
     /* What the last decision waited for ended when the move began. */

@@ -11,6 +11,7 @@
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -257,7 +258,7 @@ void restart_request(struct core *core, const struct fact *f, struct effects *ef
 {
     char name[ID_SIZE];
     int32_t member = find_requested(core, f, effects);
-    if (member == NONE)
+    if (member == NONE || data_choice_refuses(core, core_member(core, member)->service, effects))
         return;
     const char *obstacle = find_obstacle(core, member);
     journal_member(core, member, name);

@@ -3,6 +3,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -31,7 +32,7 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     struct decision d = {.wake_ms = NEVER_MS};
     bool is_of_move = replication_replica(core, r, member)->rejoin_tries == 0 &&
                       core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS;
-    if (r->lost.is_known) /* the member may have the only copy of that data */
+    if (r->lost.is_known || data_hold_spares(core, member)) /* It may have the only copy. */
         return false;
     if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
         decide_is_held(core, m->node, m->service, NULL, &d))
@@ -80,7 +81,8 @@ bool rejoin_is_superseded(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct replication *r = replication_of(core, m->service);
     return m->step == STEP_REJOINING && r != NULL &&
-           (replication_replica(core, r, member)->rejoin_ms != 0 || r->lost.is_known);
+           (replication_replica(core, r, member)->rejoin_ms != 0 || r->lost.is_known ||
+            core_member_more(core, m)->order < core->parting.term_index);
 }
 
 /* failure: NULL if it succeeded. */

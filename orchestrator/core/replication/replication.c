@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -331,6 +332,7 @@ void replication_apply(struct core *core, const struct fact *f, struct effects *
         apply_member(core, r, f, &f->positions.members[i], effects);
     if (core->rules >= RULES_DATA)
         compare_members(core, r, core->at_ms - f->positions.age_ms, before, effects);
+    r->is_read = core->parting.generation != 0;
     r->is_answered = s->phase == PHASE_COMPARING;
     stale_service(core, service);
 }
@@ -372,8 +374,10 @@ void replication_accept_loss(struct core *core, const struct fact *f, struct eff
 {
     int32_t service = core_find_service(core, f->request.service);
     struct replication *r = replication_of(core, service);
-    if (r == NULL || !r->lost.is_known)
+    bool is_spared = r != NULL && data_hold_find_spared(core, service) != NONE;
+    if (r == NULL || (!r->lost.is_known && !is_spared))
         return;
+    r->is_chosen |= is_spared;
     memset(&r->lost, 0, sizeof(r->lost));
     stale_service(core, service);
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,

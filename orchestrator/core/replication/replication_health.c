@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/data_hold.h"
 
 static const struct position *position_of(const struct core *core, const struct replication *r,
                                           int32_t member)
@@ -192,8 +193,15 @@ static bool write_second_primary(const struct core *core, const struct replicati
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (i == s->active || position_of(core, r, i)->role != POSITION_PRIMARY)
             continue;
-        text_format(text, LINE_SIZE, _("%s also reports that it is a primary: make it a standby"),
-                    core_node_of(core, i)->name);
+        const char *name = core_node_of(core, i)->name;
+        if (position_missing(position_of(core, r, s->active), position_of(core, r, i)) == 0)
+            text_format(text, LINE_SIZE,
+                        _("%s also reports that it is a primary: make it a standby"), name);
+        else
+            text_format(text, LINE_SIZE,
+                        _("%s also reports that it is a primary, and may have the only copy of "
+                          "some writes: back it up before you change either"),
+                        name);
         return true;
     }
     return false;
@@ -228,11 +236,24 @@ static bool write_errant(const struct core *core, const struct replication *r, c
             !replication_drop_errant(core, r, i, NULL))
             continue;
         text_format(text, LINE_SIZE,
-                    _("%s has diverged: it has writes that the primary never had; rebuild it"),
+                    _("%s has diverged: it has writes that the primary never had; back them up, "
+                      "then rebuild it"),
                     core_node_of(core, i)->name);
         return true;
     }
     return false;
+}
+
+static bool write_spared(const struct core *core, int32_t service, char text[LINE_SIZE])
+{
+    int32_t member = data_hold_find_spared(core, service);
+    if (member == NONE)
+        return false;
+    text_format(text, LINE_SIZE,
+                _("%s may have the only copy of some writes, and rejoins when the other controller "
+                  "is back; or back it up, and run: ephorctl resume %s --accept-loss"),
+                core_node_of(core, member)->name, service_name(core_service(core, service)));
+    return true;
 }
 
 /* The loss comes first, because it may be the reason why no standby can confirm a write. */
@@ -242,10 +263,13 @@ const char *replication_problem(const struct core *core, int32_t service, char t
     const struct replication *r = replication_of(core, service);
     if (r == NULL || !r->is_reported || s->phase != PHASE_STEADY || s->active == NONE)
         return NULL;
+    if (core_service_more(core, s)->is_contested)
+        return data_choice_describe(core, service, text);
     if (r->lost.is_known)
         return write_loss(core, r, text);
-    bool has_problem = write_no_writes(core, r, text) || write_second_primary(core, r, text) ||
-                       write_primary_flaw(core, r, text) || write_errant(core, r, text);
+    bool has_problem = write_spared(core, service, text) || write_no_writes(core, r, text) ||
+                       write_second_primary(core, r, text) || write_primary_flaw(core, r, text) ||
+                       write_errant(core, r, text);
     return has_problem ? text : NULL;
 }
 

@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/address_loss.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide_ties.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -407,6 +408,8 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
         spread_decide(core, service, trace, d);
         return;
     }
+    if (data_hold_decides(core, service, trace, d))
+        return;
     int32_t awaited = fence_awaited(core, service);
     if (awaited != NONE) {
         fence_decide(core, awaited, trace, d);

@@ -1,6 +1,7 @@
 /* May anything be done at all? */
 #include "orchestrator/core/rules/decide.h"
 
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/pause.h"
 
 /* One that is there: what is gone cannot hold the others for ever. */
@@ -35,6 +36,8 @@ bool decide_is_allowed(const struct core *core, int32_t service, struct rule_tra
 {
     const struct controller_state *leader =
         core->leader > 0 ? &core->controllers[core->leader - 1] : NULL;
+    if (data_hold_decides(core, service, trace, d))
+        return false;
     if (leader != NULL && leader->is_lagging) {
         rule_decide(d, trace, RULE_NOT_CALM, "%s only watches: %s", core->leader_name,
                     leader->reason);

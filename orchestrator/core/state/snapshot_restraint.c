@@ -1,4 +1,5 @@
 /* The state of the rules that ask whether an action can help. Few objects have any. */
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/snapshot_visit.h"
 
 static void visit_member(struct visit *v, struct core *core, struct member *m)
@@ -45,12 +46,35 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
 {
     struct budget lapses = core_service_more(core, s)->lapses;
     uint8_t stretches = core_service_more(core, s)->stretches;
+    bool is_contested = core_service_more(core, s)->is_contested;
+    visit_bool(v, &is_contested);
     visit_budget(v, &lapses);
     visit_u8(v, &stretches, LAPSE_STRETCHES_MAX + 1);
-    if (v->mode != VISIT_READ || (lapses.count == 0 && stretches == 0))
+    if (v->mode != VISIT_READ || (lapses.count == 0 && stretches == 0 && !is_contested))
         return;
+    core_change_service(core, s)->is_contested = is_contested;
     core_change_service(core, s)->lapses = lapses;
     core_change_service(core, s)->stretches = stretches;
+}
+
+static void visit_parting(struct visit *v, struct core *core)
+{
+    struct parting *p = &core->parting;
+    visit_u64(v, &p->generation);
+    visit_u64(v, &p->index);
+    visit_u64(v, &p->term_index);
+    visit_u8(v, &p->partner, CONTROLLERS_MAX + 1);
+    visit_u8(v, &p->hold, DATA_HOLD_RIVAL + 1);
+    visit_u8(v, &p->stake, STAKE_PROMOTED + 1);
+    visit_bool(v, &p->is_presumed);
+    visit_bool(v, &p->is_accepted);
+    visit_bool(v, &p->is_serving);
+    for (int32_t i = 0; i < core_node_count(core) && p->hold != DATA_HOLD_NONE; i++)
+        visit_u8(v, &core_node(core, i)->boot_proof, BOOT_CHANGED + 1);
+    for (uint32_t i = 0; i < core->shape.replications; i++) {
+        visit_bool(v, &replication_at(core, i)->is_read);
+        visit_bool(v, &replication_at(core, i)->is_chosen);
+    }
 }
 
 struct visit snapshot_visit_restraint(struct visit v, struct core *core)
@@ -63,5 +87,6 @@ struct visit snapshot_visit_restraint(struct visit v, struct core *core)
         visit_service(&v, core, core_service(core, i));
     for (int32_t i = 0; i < core_vip_count(core); i++)
         visit_bool(&v, &core_vip(core, i)->has_moved_for_check);
+    visit_parting(&v, core);
     return v;
 }

@@ -75,6 +75,8 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
             if (has_left)
                 journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name,
                             "is no longer a controller");
+            if (core->parting.partner == i + 1) /* A hold lasts until an operator ends it. */
+                core->parting.partner = 0;
             *c = (struct controller_state){.is_member = seat->is_taken};
             verdict_forget(core, i + 1);
             forget_reach(core, i + 1);

@@ -1,0 +1,159 @@
+#include "orchestrator/core/rules/data_hold.h"
+
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/replication/replication.h"
+
+static bool needs_confirmed_stop(const struct service *s)
+{
+    return s->fencing == FENCING_REQUIRED || (service_has_stop(s) && s->fencing != FENCING_NONE);
+}
+
+bool service_has_data(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    return !s->is_observed && !s->is_spread &&
+           (needs_confirmed_stop(s) || replication_of(core, service) != NULL);
+}
+
+static bool is_contested(const struct core *core, int32_t service)
+{
+    return core_service_more(core, core_service(core, service))->is_contested;
+}
+
+bool data_hold_applies(const struct core *core, int32_t service)
+{
+    return service != NONE &&
+           (core->parting.hold != DATA_HOLD_NONE || is_contested(core, service)) &&
+           service_has_data(core, service);
+}
+
+bool data_hold_decides(const struct core *core, int32_t service, struct rule_trace *trace,
+                       struct decision *d)
+{
+    if (!data_hold_applies(core, service))
+        return false;
+    if (core->parting.hold == DATA_HOLD_NONE)
+        rule_decide(d, trace, RULE_TWO_HISTORIES,
+                    "two copies may have been written to: back up both, then choose one with "
+                    "'ephorctl failover %s --to NODE --accept-loss'",
+                    service_name(core_service(core, service)));
+    else if (core->parting.partner != 0)
+        rule_decide(d, trace, RULE_STALE_HISTORY,
+                    "%s may know of newer data: start that controller; if its machine is off and "
+                    "you can do without its data, run 'ephorctl cluster takeover --accept-loss'",
+                    core->controllers[core->parting.partner - 1].name);
+    else
+        rule_decide(d, trace, RULE_STALE_HISTORY,
+                    "a removed controller may have known of newer data: if you can do without "
+                    "that, run 'ephorctl cluster takeover --accept-loss'");
+    return true;
+}
+
+/* Another history would have had to stop or demote the member, or to switch its node off. */
+bool data_hold_may_restore(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (!data_hold_applies(core, service) || core->parting.hold == DATA_HOLD_RIVAL ||
+        is_contested(core, service) || !service_has_stop(s) || s->fencing == FENCING_NONE ||
+        s->phase != PHASE_STEADY || s->active == NONE)
+        return false;
+    const struct node *node = core_node_of(core, s->active);
+    const struct replication *r = replication_of(core, service);
+    if (node->boot_proof != BOOT_SAME || node->reach != REACH_UP)
+        return false;
+    if (r == NULL) /* Only a stop shows in the checks, and a demotion need not. */
+        return s->run == RUN_ACTIVE && core_member(core, s->active)->verdict <= STATE_WARNING;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if ((replication_replica(core, r, i)->position.role == POSITION_PRIMARY) !=
+            (i == s->active))
+            return false;
+    return r->is_read;
+}
+
+/* This is enough for whichever step is open. */
+static int64_t step_limit_ms(const struct core *core, const struct service *s)
+{
+    const struct service_settings *settings = service_settings(s);
+    const struct replication *r = replication_of(core, (int32_t)(s - core_service(core, 0)));
+    const uint32_t limits_ms[] = {
+        settings->before_timeout_ms,  settings->after_timeout_ms,
+        settings->restart_timeout_ms, settings->start_timeout_ms,
+        settings->stop_timeout_ms,    r == NULL ? 0 : r->rejoin_timeout_ms};
+    int64_t longest_ms = vip_acquire_ms(core, s);
+    for (size_t i = 0; i < sizeof(limits_ms) / sizeof(limits_ms[0]); i++)
+        longest_ms = limits_ms[i] > longest_ms ? limits_ms[i] : longest_ms;
+    return longest_ms + ORDER_SLACK_MS;
+}
+
+void data_hold_postpone(struct core *core, struct service *s, bool renews_all)
+{
+    int64_t until_ms = core->at_ms + step_limit_ms(core, s);
+    int64_t due_ms = renews_all ? until_ms : core->at_ms;
+    if (s->deadline_ms <= due_ms)
+        s->deadline_ms = until_ms;
+    if (core_service_more(core, s)->after_order != 0 &&
+        core_service_more(core, s)->after_ms <= due_ms)
+        core_change_service(core, s)->after_ms = until_ms;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct member *m = core_member(core, i);
+        if (m->step == STEP_IDLE)
+            m->wake_ms = NEVER_MS;
+        else if (m->wake_ms <= due_ms)
+            m->wake_ms = until_ms;
+    }
+}
+
+/* ---------------------------------------------------------------- orders */
+
+static bool has_contested_member(const struct core *core, const struct node *node)
+{
+    for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node)
+        if (is_contested(core, core_member(core, i)->service))
+            return true;
+    return false;
+}
+
+/* A power-off that was decided before the hold could hit the primary of another history. */
+bool data_hold_covers(const struct core *core, const struct order *order)
+{
+    bool is_earlier = order->id < core->parting.term_index;
+    if (order->kind == ORDER_FENCE)
+        return is_earlier && (core->parting.hold != DATA_HOLD_NONE ||
+                              has_contested_member(core, core_node(core, order->node)));
+    return data_hold_applies(core, order->service) &&
+           (order->kind != ORDER_HOLD || !data_hold_may_restore(core, order->service));
+}
+
+bool data_hold_restrict(const struct core *core, struct order *order)
+{
+    if (order->service == NONE || !service_has_data(core, order->service))
+        return order->kind != ORDER_FENCE;
+    order->acquire = order->is_missed = false;
+    return order->vip != NONE;
+}
+
+/* ---------------------------------------------------------------- rejoins */
+
+/* SSH can work while the partner is down or cut off, so its report cannot be relied on to come
+ * first. Only a member that has nothing of its own may rejoin before that. */
+bool data_hold_spares(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    if (core->parting.partner == 0 || r->is_chosen)
+        return false;
+    const struct position *own = &replication_replica(core, r, member)->position;
+    return !r->is_read || own->role == POSITION_PRIMARY || position_missing(&r->seen, own) > 0;
+}
+
+int32_t data_hold_find_spared(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    if (r->rejoin_timeout_ms == 0 || s->phase != PHASE_STEADY || data_hold_applies(core, service))
+        return NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != s->active && replication_replica(core, r, i)->rejoin_ms != 0 &&
+            core_node_of(core, i)->reach == REACH_UP && data_hold_spares(core, i))
+            return i;
+    return NONE;
+}

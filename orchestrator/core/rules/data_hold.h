@@ -1,0 +1,56 @@
+/* Protects data while the controllers of a pair are apart; doc/decisions/pair.md has the reasons.
+ *   parting.c      The facts that begin and end a hold, and what a history has at stake.
+ *   data_hold.c    What a held service may not do (rules 46 and 47).
+ *   data_choice.c  An operator chooses between two copies. */
+#ifndef CORE_RULES_DATA_HOLD_H
+#define CORE_RULES_DATA_HOLD_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* ---- parting.c */
+void parting_apply(struct core *core, const struct history_change *change, struct effects *effects);
+
+/* A stake counts from the decision, because its outcome may never reach the log. */
+void parting_note_service(struct core *core, int32_t service);
+void parting_note_fence(struct core *core, bool is_confirmed);
+
+/* A node has reported this boot, which is not stored yet. */
+void parting_note_boot(struct core *core, int32_t node, uint64_t boot, struct effects *effects);
+
+/* May this history and a dropped one each have a primary with writes that the other lacks? */
+bool parting_conflicts(const struct parting *own, enum stake dropped, bool was_serving);
+
+/* ---- data_hold.c; the service may be NONE */
+bool data_hold_applies(const struct core *core, int32_t service);
+bool data_hold_decides(const struct core *core, int32_t service, struct rule_trace *trace,
+                       struct decision *d);
+
+/* Is it proven that no other history has replaced the active member of a held service? */
+bool data_hold_may_restore(const struct core *core, int32_t service);
+
+/* Renews the deadlines of a held service that have passed, or all of them. */
+void data_hold_postpone(struct core *core, struct service *s, bool renews_all);
+
+bool data_hold_covers(const struct core *core, const struct order *order);
+
+/* Reduces an order to what a stale history may do. Returns false if nothing is left of it. */
+bool data_hold_restrict(const struct core *core, struct order *order);
+
+/* Could a rejoin of this member discard writes of a history that has not been reported yet? */
+bool data_hold_spares(const struct core *core, int32_t member);
+
+/* Returns a reachable member whose rejoin waits for that reason, or NONE. */
+int32_t data_hold_find_spared(const struct core *core, int32_t service);
+
+/* ---- data_choice.c */
+
+/* Writes what each copy of a contested service has, and returns `text`. */
+const char *data_choice_describe(const struct core *core, int32_t service, char text[LINE_SIZE]);
+
+/* These reply to a request about a held service. They return false if it is not held. The second
+ * one is for a failover, which may be the choice. */
+bool data_choice_refuses(const struct core *core, int32_t service, struct effects *effects);
+bool data_choice_answers(struct core *core, int32_t service, const struct fact *request,
+                         struct effects *effects);
+
+#endif

@@ -1,0 +1,201 @@
+/* From the moment when one controller of a pair decides alone, until the other one is back. */
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/state/stale.h"
+
+/* ---------------------------------------------------------------- stakes */
+
+static void raise_stake(struct parting *p, enum stake stake)
+{
+    if (p->partner != 0 && stake > p->stake)
+        p->stake = (uint8_t)stake;
+}
+
+void parting_note_service(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (core->parting.partner == 0 || s->active == NONE || !service_has_data(core, service) ||
+        (data_hold_applies(core, service) && !data_hold_may_restore(core, service)))
+        return;
+    bool is_arriving = s->phase == PHASE_STARTING || move_takes_vips(s);
+    raise_stake(&core->parting,
+                is_arriving && s->from != s->target ? STAKE_PROMOTED : STAKE_SERVED);
+    core->parting.is_serving = true;
+}
+
+void parting_note_fence(struct core *core, bool is_confirmed)
+{
+    raise_stake(&core->parting, STAKE_FENCED);
+    core->parting.is_presumed &= !is_confirmed;
+}
+
+/* A primary that has only served until it was switched off is that of any failover. */
+bool parting_conflicts(const struct parting *own, enum stake dropped, bool was_serving)
+{
+    if (dropped == STAKE_NONE || dropped == STAKE_PROMOTED)
+        return dropped == STAKE_PROMOTED;
+    return own->stake == STAKE_PROMOTED && (was_serving || own->is_accepted);
+}
+
+/* ---------------------------------------------------------------- the hold */
+
+static bool has_any_data(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (service_has_data(core, i))
+            return true;
+    return false;
+}
+
+static void begin_hold(struct core *core, enum data_hold hold, bool is_new_run)
+{
+    struct parting *p = &core->parting;
+    for (int32_t i = 0; i < core_node_count(core); i++) {
+        struct node *node = core_node(core, i);
+        if (p->hold == DATA_HOLD_NONE)
+            node->boot_proof = node->reach == REACH_UP ? BOOT_SAME : BOOT_LOST;
+        if (node->boot_proof == BOOT_SAME && (is_new_run || node->boot == 0))
+            node->boot_proof = BOOT_UNSEEN;
+    }
+    p->hold = hold > p->hold ? (uint8_t)hold : p->hold;
+}
+
+static void end_hold(struct core *core, const char *why, struct effects *effects)
+{
+    if (core->parting.hold == DATA_HOLD_NONE)
+        return;
+    core->parting.hold = DATA_HOLD_NONE;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->boot_proof = BOOT_LOST;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        struct service *s = core_service(core, i);
+        if (!service_has_data(core, i) || data_hold_applies(core, i))
+            continue;
+        data_hold_postpone(core, s, true);
+        journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is no longer held: %s",
+                    why);
+    }
+    stale_services(core);
+}
+
+/* Could the partner have switched off a node on which a service with data is active? */
+static bool may_have_been_fenced(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        int32_t active = core_service(core, i)->active;
+        if (active == NONE || !service_has_data(core, i))
+            continue;
+        const struct node *node = core_node_of(core, active);
+        bool is_doubted = core->parting.hold == DATA_HOLD_NONE
+                              ? node->reach == REACH_UP
+                              : node->boot_proof == BOOT_UNSEEN || node->boot_proof == BOOT_CHANGED;
+        if (node->fence_timeout_ms > 0 && is_doubted)
+            return true;
+    }
+    return false;
+}
+
+void parting_note_boot(struct core *core, int32_t i, uint64_t boot, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    if (node->boot_proof != BOOT_UNSEEN && node->boot_proof != BOOT_SAME)
+        return;
+    node->boot_proof = boot == node->boot ? BOOT_SAME : BOOT_CHANGED;
+    stale_node(core, i);
+    if (core->parting.hold == DATA_HOLD_RESTARTED && !may_have_been_fenced(core))
+        end_hold(core, "its node was not switched off", effects);
+}
+
+/* ---------------------------------------------------------------- facts */
+
+static bool is_seat(uint32_t seat)
+{
+    return seat >= 1 && seat <= CONTROLLERS_MAX;
+}
+
+/* A learner that stands in has the stakes of its partner in its log, which are not its own. */
+static void part(struct core *core, const struct history_change *change)
+{
+    struct parting *p = &core->parting;
+    if (!is_seat(change->controller) || !is_seat(change->partner))
+        return;
+    const struct controller_state *own = &core->controllers[change->controller - 1];
+    bool is_new = p->generation != change->generation, is_new_run = own->run != change->run;
+    if (p->partner != change->partner)
+        *p = (struct parting){
+            .index = change->index, .partner = (uint8_t)change->partner, .hold = p->hold};
+    p->generation = change->generation;
+    p->term_index = core->index;
+    p->is_presumed |= is_new && change->is_presumed;
+    p->is_serving &= !is_new_run || own->is_stopping;
+    for (uint32_t i = 0; i < core->shape.replications; i++)
+        replication_at(core, i)->is_read = replication_at(core, i)->is_chosen = false;
+    if (change->has_rival)
+        begin_hold(core, DATA_HOLD_RIVAL, is_new_run);
+    else if (is_new && change->is_stale)
+        begin_hold(core, DATA_HOLD_STALE, is_new_run);
+    else if (p->hold != DATA_HOLD_NONE ||
+             (p->is_presumed && is_new_run && !own->is_stopping && may_have_been_fenced(core)))
+        begin_hold(core, DATA_HOLD_RESTARTED, is_new_run);
+}
+
+static void reunite(struct core *core, const struct history_change *change, struct effects *effects)
+{
+    if (core->parting.partner == 0 || core->parting.generation != change->generation)
+        return;
+    core->parting.partner = 0;
+    end_hold(core, "the other controller is back", effects);
+}
+
+static void compare_dropped(struct core *core, const struct history_change *change)
+{
+    if (!parting_conflicts(&core->parting, (enum stake)change->stake, change->was_serving))
+        return;
+    core->parting.term_index = core->index;
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (service_has_data(core, i) && core_service(core, i)->member_count > 1)
+            core_change_service(core, core_service(core, i))->is_contested = true;
+}
+
+/* The member that this log takes for the primary may have been replaced, so serving it weighs as
+ * much as a promotion. */
+static void accept_loss(struct core *core, const char *author, struct effects *effects)
+{
+    struct parting *p = &core->parting;
+    if (p->hold == DATA_HOLD_NONE) {
+        for (int32_t i = 0; i < core_service_count(core); i++)
+            if (data_choice_refuses(core, i, effects))
+                return;
+        journal_reply(effects, true, "no service with data is held");
+        return;
+    }
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, author,
+                "accepted the loss of what the other controller may have decided");
+    p->is_accepted = true;
+    p->is_presumed = false;
+    if (has_any_data(core))
+        raise_stake(p, STAKE_PROMOTED);
+    end_hold(core, "an operator has accepted the loss", effects);
+    journal_reply(effects, true, "services with data go on from what this controller knows");
+}
+
+void parting_apply(struct core *core, const struct history_change *change, struct effects *effects)
+{
+    stale_services(core);
+    switch (change->kind) {
+    case HISTORY_PARTING:
+        part(core, change);
+        break;
+    case HISTORY_REUNION:
+        reunite(core, change, effects);
+        break;
+    case HISTORY_DROPPED:
+        compare_dropped(core, change);
+        break;
+    case HISTORY_ACCEPTED:
+        accept_loss(core, change->name, effects);
+        break;
+    }
+}
