@@ -21,6 +21,24 @@ etc/systemd/ephor.conf: $(top_srcdir)/etc/systemd/ephor.sysusers.in
 EPHOR_SUBSTITUTE = sed -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g' \
 	-e 's|[@]localstatedir[@]|$(localstatedir)|g' -e 's|[@]datadir[@]|$(datadir)|g'
 
+# The packages ephor and ephor-node can be installed alone or together, so each has a copy under a name of its own.
+HANDOVERS = etc/systemd/ephor-handover etc/systemd/ephor-node-handover
+HANDOVER_UNITS = etc/systemd/ephor-handover.service etc/systemd/ephor-node-handover.service
+nodist_pkglibexec_SCRIPTS = $(HANDOVERS)
+nodist_systemdsystemunit_DATA += $(HANDOVER_UNITS)
+sessionscopedir = $(systemdsystemunitdir)/session-.scope.d
+nodist_sessionscope_DATA = etc/systemd/ephor-handover.conf etc/systemd/ephor-node-handover.conf
+CLEANFILES += $(HANDOVERS) $(HANDOVER_UNITS) $(nodist_sessionscope_DATA)
+EXTRA_DIST += etc/systemd/handover.sh etc/systemd/handover.service.in etc/systemd/handover-session.conf.in
+HANDOVER_SUBSTITUTE = $(MKDIR_P) etc/systemd && name=$(@F) && \
+	sed -e "s|[@]name[@]|$${name%.*}|" -e 's|[@]pkglibexecdir[@]|$(pkglibexecdir)|'
+$(HANDOVERS): $(top_srcdir)/etc/systemd/handover.sh
+	$(AM_V_GEN)$(MKDIR_P) etc/systemd && cp -f $(top_srcdir)/etc/systemd/handover.sh $@
+$(HANDOVER_UNITS): $(top_srcdir)/etc/systemd/handover.service.in Makefile
+	$(AM_V_GEN)$(HANDOVER_SUBSTITUTE) $(top_srcdir)/etc/systemd/handover.service.in >$@.tmp && mv $@.tmp $@
+$(nodist_sessionscope_DATA): $(top_srcdir)/etc/systemd/handover-session.conf.in
+	$(AM_V_GEN)$(HANDOVER_SUBSTITUTE) $(top_srcdir)/etc/systemd/handover-session.conf.in >$@.tmp && mv $@.tmp $@
+
 install-exec-hook:
 	$(MKDIR_P) '$(DESTDIR)$(sysconfdir)/ephor/conf.d'
 

@@ -54,7 +54,8 @@ Summary:        Program that holds the virtual IP addresses of Ephor on a node
 %description node
 This package is optional on nodes. Controllers start its program over SSH in
 place of a shell script, to move many addresses at once and to use less
-processor time. It has no daemon and no configuration.
+processor time. At a shutdown it lets them move the services first. It has no
+daemon and no configuration.
 
 %package database-checks
 Summary:        Checks of Ephor that log in to PostgreSQL, MySQL and MariaDB
@@ -102,7 +103,21 @@ exit 0
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
-    systemctl disable --now ephor.service
+    systemctl disable --now ephor.service ephor-handover.service
+fi
+exit 0
+
+%post node
+[ "$1" != 1 ] || systemctl --quiet enable ephor-node-handover.service
+if [ -d /run/systemd/system ]; then
+    systemctl daemon-reload
+    ! systemctl --quiet is-enabled ephor-node-handover.service || systemctl --no-block start ephor-node-handover.service
+fi
+exit 0
+
+%preun node
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+    systemctl disable --now ephor-node-handover.service
 fi
 exit 0
 
@@ -115,6 +130,7 @@ exit 0
 %{_sbindir}/ephord
 %{_libexecdir}/%{name}
 %exclude %{_libexecdir}/%{name}/ephor-node
+%exclude %{_libexecdir}/%{name}/ephor-node-handover
 %dir %{_prefix}/lib/%{name}
 %dir %{_prefix}/lib/%{name}/checks
 %{_prefix}/lib/%{name}/plugins
@@ -123,6 +139,9 @@ exit 0
 %{_prefix}/lib/%{name}/databases
 %{_prefix}/lib/sysusers.d/ephor.conf
 %{_unitdir}/ephor.service
+%{_unitdir}/ephor-handover.service
+%dir %{_unitdir}/session-.scope.d
+%{_unitdir}/session-.scope.d/ephor-handover.conf
 %{_datadir}/%{name}
 %{_datadir}/ansible
 %{_datadir}/bash-completion/completions/ephorctl.bash
@@ -134,6 +153,10 @@ exit 0
 %license LICENSE
 %dir %{_libexecdir}/%{name}
 %{_libexecdir}/%{name}/ephor-node
+%{_libexecdir}/%{name}/ephor-node-handover
+%{_unitdir}/ephor-node-handover.service
+%dir %{_unitdir}/session-.scope.d
+%{_unitdir}/session-.scope.d/ephor-node-handover.conf
 
 %files database-checks
 %{_prefix}/lib/%{name}/checks/*.so

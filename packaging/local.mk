@@ -2,6 +2,7 @@
 EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/ephor.spec \
 	debian/changelog debian/clean debian/control debian/copyright debian/rules debian/source/format \
 	debian/ephor.dirs debian/ephor.install debian/ephor.postinst debian/ephor.postrm debian/ephor.prerm \
+	debian/ephor-node.postinst debian/ephor-node.prerm \
 	debian/ephor-database-checks.install debian/ephor-dev.install debian/ephor-node.install \
 	debian/ephor.lintian-overrides
 

@@ -100,6 +100,18 @@ static enum holder_need say_clock(struct holder *holder)
     return NEED_NOTHING;
 }
 
+static enum holder_need end_leave(struct holder *holder)
+{
+    (void)holder;
+    return NEED_NOTHING;
+}
+
+static enum holder_need read_leave(struct holder *holder, const char *answer)
+{
+    holder->may_leave = strcmp(answer, "go") == 0;
+    return holder->is_leaving ? holder_await(holder, NEED_LEAVE, end_leave) : NEED_NOTHING;
+}
+
 static enum holder_need read_announce(struct holder *holder, char *rest)
 {
     struct node_address address;
@@ -332,6 +344,8 @@ enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now
         return read_cluster(holder, line);
     if (strcmp(verb, "serve") == 0)
         return read_serve(holder, line);
+    if (strcmp(verb, "leave") == 0)
+        return read_leave(holder, line);
     if (strcmp(verb, "key") == 0)
         holder_say(holder, "key %s", holder->promises.key);
     else if (strcmp(verb, "ports") == 0 && holder->ports != NULL)

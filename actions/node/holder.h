@@ -26,6 +26,7 @@ enum holder_need {
     NEED_LOCKED_MEMORY,   /* Take the lock first, and keep it until NEED_NOTHING. */
     NEED_SESSION,         /* End the previous session of this controller, and record this one. */
     NEED_LEADER,          /* Record this session as the leader of holder.line.epoch. */
+    NEED_LEAVE,           /* Record holder.may_leave for the unit that delays the shutdown. */
     NEED_ADDRESSES,       /* Call holder_note_address for each address; set lease.is_forbidden. */
     NEED_ADDRESS_CHANGES, /* Carry out each lease.address_change, and set lease.error. */
     NEED_GUARD_PROBE,     /* Find out whether the rules of the guard could be installed. */
@@ -142,6 +143,7 @@ struct holder_memory {
     char epoch[TEXT_SIZE];
     char word[TEXT_SIZE]; /* EPOCH CONTROLLER SESSION */
     char freeze[TEXT_SIZE];
+    bool is_leaving; /* The file "leaving" exists. */
 };
 
 struct holder_line { /* This is the newest "hold". */
@@ -207,6 +209,7 @@ struct holder {
     bool can_guard, has_rules, has_link_local;
     char claimed[LINE_SIZE], frozen[TEXT_SIZE]; /* These texts were reported last. */
     bool is_ended;                              /* The controller does not speak the protocol. */
+    bool is_leaving, may_leave; /* It has reported a shutdown, and the leader has answered. */
     struct share share;
     struct holder_promises promises;
     struct holder_ports *ports; /* It is borrowed for life. With NULL the node guards no ports. */

@@ -60,6 +60,9 @@ void holder_read_memory(struct holder *holder)
     if (strcmp(freeze, holder->frozen) != 0)
         holder_say(holder, "%s%s", freeze[0] == '\0' ? "thawed" : "frozen ", freeze);
     text_copy(holder->frozen, sizeof(holder->frozen), freeze);
+    if (holder->memory.is_leaving != holder->is_leaving)
+        holder_say(holder, "%s", holder->memory.is_leaving ? "leaving" : "staying");
+    holder->is_leaving = holder->memory.is_leaving;
     read_owner(holder);
     holder->epoch = recall_leader(holder).epoch;
 }

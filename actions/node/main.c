@@ -75,6 +75,9 @@ static void perform(struct system *system, enum holder_need need)
     case NEED_LEADER:
         memory_record_leader(system);
         break;
+    case NEED_LEAVE:
+        memory_record_leave(system);
+        break;
     case NEED_ADDRESSES:
         addresses_list(system);
         gate_judge_leases(system);

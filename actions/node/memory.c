@@ -111,6 +111,15 @@ void memory_read(struct system *system, bool locks)
     if (memory_read_line(system->folder_fd, "freeze", memory->freeze, TEXT_SIZE) != ENOENT &&
         memory->freeze[0] == '\0')
         text_copy(memory->freeze, TEXT_SIZE, "it gives no reason");
+    memory->is_leaving = faccessat(system->folder_fd, "leaving", F_OK, 0) == 0;
+}
+
+void memory_record_leave(struct system *system)
+{
+    char text[NAME_SIZE];
+    text_format(text, sizeof(text), "%s %" PRId64, system->holder.may_leave ? "go" : "wait",
+                system->holder.now_ms / 10);
+    remember(system, "leave", text);
 }
 
 /* ---------------------------------------------------------------- other sessions */

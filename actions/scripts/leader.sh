@@ -35,6 +35,14 @@ check_freeze() {
     [ "$frozen" = "$was" ] || if [ -n "$frozen" ]; then say "frozen $frozen"; else say thawed; fi
 }
 
+# Reports when the machine begins to shut down; see handover.sh.
+course=staying
+check_leaving() {
+    was=$course course=staying
+    [ ! -e $dir/leaving ] || course=leaving
+    [ $course = $was ] || say $course
+}
+
 # The file "word" has the highest epoch with its leader. Earlier versions write only the file "epoch".
 read_leader() { # -> $epoch $leader $leader_session
     check_claim

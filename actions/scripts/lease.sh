@@ -53,6 +53,7 @@
 #       From the next "hold" or "repeat" on, the PORTs and PROBE are open only while the node has a guarded lease of
 #       NAME. PROBE leads to TARGET, or both are 0. The NETWORKs always reach the PORTs. A session starts without ports.
 #     -> ports NAME [WHY...]      The rules are installed, or cannot be. This precedes the answer to that line.
+#   leave wait|go               It repeats this to a node that is leaving, which writes it to the file "leave".
 #   resident                    Short leases will follow; see renew.sh.
 #
 # Only ephor-node gets and sends what promises need (actions/node/holder_promises.c):
@@ -67,6 +68,7 @@
 #
 # Before any answer the node may send:
 #   frozen WHY... | thawed      An operator has created or removed the file "freeze".
+#   leaving | staying           The machine is shutting down, or no longer is. A session starts with "staying".
 #   claimed [WHY...]            The node belongs to another cluster; without a reason, it no longer does.
 #   error TEXT                  Something else went wrong.
 #
@@ -117,6 +119,7 @@ serve() { # with the lock
     await_renewals
     replace_previous_shell
     check_freeze
+    check_leaving
     [ -n "$frozen" ] || say thawed
     read_leader
     # A new leader must be able to write these files when the disk is full.
@@ -149,6 +152,7 @@ read_repeat() { # EPOCH BOOT BASE UNTIL
 
 handle_hold() { # for both "hold" and "repeat"
     check_freeze
+    check_leaving
     are_numbers "$argument" || { say "error malformed line"; return; }
     seq=$argument
     if [ "$verb" = hold ]; then read_hold $rest; else read_repeat $rest; fi || return
@@ -176,6 +180,7 @@ while read -r verb argument rest; do
     announce) handle_announce "$argument" $rest ;;
     clock)
         check_freeze
+        check_leaving
         read_leader
         now
         say "clock $uptime $boot $epoch"
@@ -189,6 +194,11 @@ while read -r verb argument rest; do
         are_numbers "$rest" || { say "error malformed line"; exit 1; }
         controller=$argument session=$rest
         locked serve
+        ;;
+    leave)
+        now
+        [ "$argument" = go ] || argument='wait'
+        [ $course = staying ] || remember leave "$argument $uptime"
         ;;
     resident) [ -n "$resident" ] || [ -z "$nft" ] || [ -z "$controller" ] || resident_start ;;
     *) say "error unknown line" ;;

@@ -117,6 +117,12 @@ case ${1:-} in ocf:*)
         esac
     fi ;;
 esac
+# During a shutdown, systemd has queued this stop behind the handover, which waits for this command.
+if [ -e $dir/leaving ] && [ "${2:-}" = stop ] && [ "${1##*/}" = systemctl ]; then
+    program=$1
+    shift
+    set -- "$program" --job-mode=ignore-dependencies "$@"
+fi
 limit=
 command -v timeout >/dev/null 2>&1 && limit="timeout -k 2 $timeout"
 # A daemon that the command leaves behind may keep our pipe: a reader of its own drains it then,

@@ -126,6 +126,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     if (!is_new && !could_extend && actor_may_extend(actor))
         lease_sender_beat_all(actor); /* leases have waited for this */
     lease_sender_resume(actor);
+    lease_sender_answer_leaving(actor, lead);
     if (!is_new) {
         lease_sender_lengthen(actor);
         return;

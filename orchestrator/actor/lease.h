@@ -38,6 +38,8 @@ void lease_sender_beat_all(struct actor *actor); /* something is new for many of
 void lease_sender_resume(struct actor *actor);
 void lease_sender_lengthen(struct actor *actor); /* short leases that may not be used any more */
 void lease_sender_doubt(struct actor_node *node, bool is_doubted);
+/* Tells the nodes that are shutting down whether they have to wait. */
+void lease_sender_answer_leaving(struct actor *actor, const Ephor__Lead *lead);
 bool lease_sender_is_silent(const struct actor_node *node); /* for too long */
 bool node_takes_address(const struct actor_node *node);     /* does it take one now? */
 bool lease_can_repeat(const struct actor_node *node);       /* Does it know the line "repeat"? */

@@ -456,6 +456,8 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         node_frozen(node, copy + 7);
     else if (strcmp(copy, "thawed") == 0)
         node_frozen(node, "");
+    else if (strcmp(copy, "leaving") == 0 || strcmp(copy, "staying") == 0)
+        node_note_leaving(node, copy[0] == 'l');
     else if (text_starts_with(copy, "claimed "))
         node_claimed(node, copy + 8);
     else if (text_starts_with(copy, "key "))

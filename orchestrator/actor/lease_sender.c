@@ -177,6 +177,21 @@ bool lease_sender_is_silent(const struct actor_node *node)
            now_mono_ms() - node->sent_ms > silent_max_ms(node);
 }
 
+/* Only a node that has reported its shutdown is sure to know this line. */
+static void send_leave(struct actor_node *node, const char *line)
+{
+    if (node != NULL && node->is_leaving && node->phase == NODE_OPEN)
+        channel_send(node->lease, line);
+}
+
+void lease_sender_answer_leaving(struct actor *actor, const Ephor__Lead *lead)
+{
+    for (size_t i = 0; i < lead->n_leaving; i++)
+        send_leave(actor_find_node(actor, lead->leaving[i]), "leave wait");
+    for (size_t i = 0; i < lead->n_dismissed; i++)
+        send_leave(actor_find_node(actor, lead->dismissed[i]), "leave go");
+}
+
 void lease_sender_doubt(struct actor_node *node, bool is_doubted)
 {
     node->is_doubted = is_doubted;
@@ -296,7 +311,7 @@ bool lease_sender_introduce(struct actor_node *node)
     if (node->lease == NULL)
         return false;
     node->cluster = 0;
-    node->has_old_gate = false;
+    node->has_old_gate = node->is_leaving = false;
     node->claimed[0] = '\0'; /* or it says so again */
     introduce_cluster(node);
     text_format(line, sizeof(line), "serve %s %" PRId64, actor->name, actor->session);

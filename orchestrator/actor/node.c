@@ -227,7 +227,7 @@ void nodes_graft(struct actor *actor, const Ephor__Policy *policy)
 void nodes_lead(struct actor *actor, bool is_unrivalled)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-        if (node->told == REACH_TOLD_DOWN || node->duty == DUTY_ADDRESSES)
+        if (node->told == REACH_TOLD_DOWN || node->duty != DUTY_NONE)
             node->told = REACH_UNTOLD;
         node->promises.keeping = EPHOR__KEEPING__KEEPING_UNTOLD;
         node->promises.led_ms = 0;

@@ -110,6 +110,7 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
     char words[TEXT_SIZE];
     text_copy_words(words, sizeof(words), text);
     if ((int)node->told == told && strcmp(node->told_boot, node->boot) == 0 &&
+        node->was_leaving == node->is_leaving &&
         ((!node->actor->is_leading && node->refusal[0] == '\0') ||
          is_old_reason(node, words, now_ms) || now_ms - node->down_since_ms < TELL_AGAIN_MS)) {
         node_send_status(node);
@@ -128,6 +129,7 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
     node->reason_seen_ms = now_ms;
     node->told = reachable ? REACH_TOLD_UP : REACH_TOLD_DOWN;
     node->was_reachable = reachable;
+    node->was_leaving = node->is_leaving;
     node->down_since_ms = now_ms;
     memcpy(node->reported_text, words, sizeof(words));
     memcpy(node->told_boot, node->boot, sizeof(node->boot));
@@ -176,6 +178,13 @@ void node_frozen(struct actor_node *node, const char *text)
 void node_claimed(struct actor_node *node, const char *text)
 {
     take_reason(node, node->claimed, text);
+}
+
+void node_note_leaving(struct actor_node *node, bool is_leaving)
+{
+    node->is_leaving = is_leaving;
+    if (node->phase >= NODE_WARM)
+        node_report_up(node);
 }
 
 void node_has_old_gate(struct actor_node *node)

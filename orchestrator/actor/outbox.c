@@ -136,6 +136,7 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text)
     reach.node = node->name;
     reach.guard = node->guard;
     reach.frozen = node->frozen;
+    reach.leaving = node->is_leaving;
     reach.boot = node->boot;
     reach.reachable = reachable;
     reach.short_leases_expired = !reachable && node->short_leases.expired_ms > 0;

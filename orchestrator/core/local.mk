@@ -63,6 +63,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
 	orchestrator/core/rules/rules.c \
+	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \
 	orchestrator/core/rules/target_node.c orchestrator/core/rules/target_node.h \
 	orchestrator/core/state/adopt.c \
 	orchestrator/core/state/names.c orchestrator/core/state/names.h \

@@ -281,6 +281,7 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->reach.text = m->reach->text;
         fact->reach.boot = digest_boot(m->reach);
         fact->reach.frozen = m->reach->frozen;
+        fact->reach.is_leaving = m->reach->leaving;
         fact->reach.has_expired = m->reach->short_leases_expired;
         fact->reach.promising = (uint32_t)m->reach->promising <= PROMISING_WORKS
                                     ? (uint8_t)m->reach->promising

@@ -9,6 +9,8 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/shutdown.h"
+#include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -351,6 +353,16 @@ const struct silence *notifications_silence_by_name(const struct notifications *
     return found;
 }
 
+static bool is_excused(const struct core *core, int32_t node, int64_t wall_ms)
+{
+    return node != NONE && shutdown_excuses(core, node, core->at_ms + wall_ms - core->wall_ms);
+}
+
+static bool is_away_as_planned(const struct core *core, int32_t node, int64_t wall_ms)
+{
+    return core_node(core, node)->in_maintenance || is_excused(core, node, wall_ms);
+}
+
 /* Is nothing of this node to be heard? An acknowledgement of the node says nothing of what ran
  * there. */
 static enum quiet quiet_node(const struct notifications *notifications, const struct core *core,
@@ -359,7 +371,7 @@ static enum quiet quiet_node(const struct notifications *notifications, const st
     struct object node = OBJECT_NONE;
     node.node = i;
     *silence = NULL;
-    if (core_node(core, i)->in_maintenance)
+    if (is_away_as_planned(core, i, wall_ms))
         return QUIET_MAINTENANCE;
     *silence = find_silence(notifications, SILENCE_DOWNTIME, &node, wall_ms);
     return *silence == NULL ? QUIET_NOT : QUIET_DOWNTIME;
@@ -388,7 +400,8 @@ static enum quiet quiet_service(const struct notifications *notifications, const
         return QUIET_NOT;
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
         const struct member *member = core_member(core, m);
-        bool is_away = core_node(core, member->node)->in_maintenance && s->verdict == STATE_WARNING;
+        bool is_away =
+            is_away_as_planned(core, member->node, wall_ms) && s->verdict == STATE_WARNING;
         if (member->verdict == STATE_OK && !is_away)
             continue;
         quiet = quiet_node(notifications, core, member->node, wall_ms, silence);
@@ -411,6 +424,8 @@ enum quiet notifications_planned(const struct notifications *notifications, cons
     *silence = find_silence(notifications, SILENCE_DOWNTIME, object, wall_ms);
     if (*silence != NULL)
         return QUIET_DOWNTIME;
+    if (object->seat != 0 && is_excused(core, controllers_node(core, object->seat), wall_ms))
+        return QUIET_MAINTENANCE;
     if (object->node != NONE)
         return quiet_node(notifications, core, object->node, wall_ms, silence);
     return object->service == NONE

@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/orderly_stop.h"
 
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/members/votes.h"
@@ -49,17 +50,11 @@ static uint32_t count_needed(const struct quorum *q, const struct others *others
     return status.external != NULL ? 1 : voters / 2 + 1;
 }
 
-/* Holders that are unreachable, or that cannot have their addresses, are not waited for. */
 static bool lacks_lease(const struct core *core, uint32_t lease_ms)
 {
-    for (int32_t i = 0; i < core_vip_count(core); i++) {
-        const struct vip *vip = core_vip(core, i);
-        bool is_leased = (vip->phase == VIP_HELD || vip->phase == VIP_GRANTED) &&
-                         vip->granted_lease_ms > 0 && vip->denied_ms == 0 &&
-                         core_node(core, vip->holder)->reach == REACH_UP;
-        if (is_leased && (vip->phase != VIP_HELD || vip->granted_lease_ms < lease_ms))
+    for (int32_t i = 0; i < core_vip_count(core); i++)
+        if (vip_awaits_stop_lease(core, core_vip(core, i), lease_ms))
             return true;
-    }
     return false;
 }
 

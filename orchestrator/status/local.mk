@@ -72,6 +72,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/internals.c orchestrator/status/view/internals.h \
 	orchestrator/status/notify/link_problems.c orchestrator/status/notify/link_problems.h \
 	orchestrator/status/notify/mail_domain.c orchestrator/status/notify/mail_domain.h \
+	orchestrator/status/view/lease_wait.c orchestrator/status/view/lease_wait.h \
 	orchestrator/status/view/lines.c orchestrator/status/view/lines.h \
 	orchestrator/status/view/locale.c orchestrator/status/view/locale.h \
 	orchestrator/status/view/search.c orchestrator/status/view/search.h \

@@ -121,6 +121,11 @@ void node_outranked(struct actor_node *node, uint64_t epoch, const char *text)
     node->phase = NODE_WARM;
 }
 
+void node_note_leaving(struct actor_node *node, bool is_leaving)
+{
+    node->is_leaving = is_leaving;
+}
+
 void node_frozen(struct actor_node *node, const char *text)
 {
     text_copy(node->frozen, sizeof(node->frozen), text);

@@ -73,6 +73,7 @@ import replicated  # noqa: E402,F401
 import replicated_mysql  # noqa: E402,F401
 import replicated_redis  # noqa: E402,F401
 import routed  # noqa: E402,F401
+import shutdown  # noqa: E402,F401
 import sites  # noqa: E402,F401
 import stopping  # noqa: E402,F401
 import told  # noqa: E402,F401

@@ -54,6 +54,7 @@ SUBJECTS = {
     "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
                      "lab/first_steps tutorial_* ansible_*"),
+    "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites", "lab/sites"),
     "views": Subject("status/ machine/notifications machine/timeline",
                      "lab/told actions_in_a_browser all_controllers_count_*"),

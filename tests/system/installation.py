@@ -15,7 +15,7 @@ from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
 HERE = os.path.dirname(os.path.abspath(__file__))
 CONF = "/etc/ephor/ephor.conf"
 TRAITS = ("long-names", "sudo", "shell")
-PAIRS = ("pair",)
+PAIRS = ("pair", "fenced-pair")  # The tie-breaker is the gateway, or a power-off.
 NGINX = """worker_processes 1;
 pid /run/nginx.pid;
 events { }
@@ -155,7 +155,7 @@ class Site:
         places = [word for m in self.machines for option in ("--node", "--controller")
                   for word in (option, f"{m.name}={m.address}")]
         user = ("--user", "admin") if "sudo" in self.traits else ()
-        tie_breaker = ("--tie-breaker", GATEWAY) if self.is_pair else ()
+        tie_breaker = ("--tie-breaker", GATEWAY) if "pair" in self.traits else ()
         first.run("ephorctl", "setup", *places, *user, *tie_breaker, "--vip", f"{NETWORK}.210",
                   "--check", "http://$ADDRESS$:8080/files/", "--restart", "systemctl restart nginx", "--yes")
         for machine in others:
@@ -206,6 +206,9 @@ class Site:
         for machine in self.machines[1:]:
             self.wait_until_linked(machine)
             machine.run("systemctl", "reload", "ephor")  # to read the secret files
+        if "fenced-pair" in self.traits:
+            wait_for("the fence devices are the tie-breaker",
+                     lambda: first.attempt("ephorctl", "cluster", "tie-breaker", "fence").returncode == 0, 60, 1)
 
     def install(self):
         self.timeline.add("booting")

@@ -314,6 +314,18 @@ class Judge:
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
             self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
 
+    def expect_handover(self, machine):
+        """A machine that shuts down has given up its addresses before it stops its servers."""
+        def is_stopped(unit):
+            return machine.attempt("systemctl", "is-active", unit).stdout.strip() not in ("active", "deactivating")
+        self.eventually("LIVENESS", lambda: not is_stopped("nginx") and f"{machine.name} does not stop nginx")
+        addresses = machine.run("ip", "-oneline", "address")
+        if held := [client.name for client in self.site.clients if f" {client.address}/" in addresses]:
+            self.violate("NO-HARM", f"{machine.name} stops its servers, but still has the addresses of {held}")
+        said = machine.run("journalctl", "--boot", "--identifier=ephor-handover", "--output=cat")
+        if "no further service" not in said:
+            self.violate("NO-HARM", f"the leader has not ended the handover of {machine.name}: {said}")
+
     def expect_fleet(self):
         """All controllers have the living workers, and none of these was ever removed."""
         def complaint():

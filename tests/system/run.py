@@ -39,7 +39,11 @@ GUIDES = {"tutorial_failover": tutorial.failover, "tutorial_monitoring": tutoria
 def plan_of(args):
     chance = random.Random(args.first)
     traits = [trait for trait in TRAITS if chance.random() < 0.5]
+    if args.first % 2:
+        traits.append(PAIRS[args.first // 2 % len(PAIRS)])
     plan = steps.make_plan(chance, args.length)
+    if not {"reboot", "reboot+"} & set(plan):
+        plan.append("reboot")
     return (traits if args.traits is None else args.traits.split(),
             (plan if args.steps is None else args.steps.split()) + ENDING)
 
@@ -184,8 +188,8 @@ def parse(words):
     parser.add_argument("--hosts", type=int, default=20, help="monitored hosts (20, at most 160)")
     parser.add_argument("--steps", metavar="WORDS", help="this plan, such as 'cable+ reload repair:cable'; the steps "
                         f"are {', '.join(steps.STEPS)}")
-    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS)}, which a seed "
-                        f"chooses otherwise, and {', '.join(PAIRS)}")
+    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS + PAIRS)}; "
+                        "a seed chooses them otherwise")
     parser.add_argument("--guide", choices=GUIDES, help="follow a tutorial or run the Ansible role instead of a plan")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")

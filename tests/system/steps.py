@@ -142,7 +142,7 @@ class Operator:
         self.site.wait_until_linked(machine)
 
     @contextlib.contextmanager
-    def losing(self, machine):
+    def losing(self, machine, may_fence=True):
         """Afterwards the operator switches the machine on, in case it was fenced. A fence that began while it was
         away can also take effect after it has booted."""
         def is_back():
@@ -151,7 +151,7 @@ class Operator:
             return status and all(node["fence"] != "running" for node in status["nodes"]
                                   if node["name"] == machine.name)
         commits = self.judge.excuse_clients(self.site.machines, self.judge.clients_of_both(), may_fence=False)
-        with self.excused([machine]):
+        with self.excused([machine], may_fence=may_fence):
             self.judge.away.add(machine)
             yield
             machine.power_on()
@@ -372,11 +372,16 @@ def drain(op, machine=None):
 
 @step(2, needs_all_machines=True)
 def reboot(op, machine=None):
+    """An unrelated unit delays the end of the shutdown until the test has seen where the services are."""
     machine = machine or op.important_machine()
     boots = machine.boots
-    with op.losing(machine):
+    machine.run("systemd-run", "--property=After=network.target",
+                "--property=ExecStop=/bin/sh -c 'until [ -e /run/seen ]; do sleep 0.2; done'", "sleep", "infinity")
+    with op.losing(machine, may_fence=False):
         op.note(f"{machine.name}: reboot")
         machine.attempt("reboot")
+        op.judge.expect_handover(machine)
+        machine.attempt("touch", "/run/seen")
         wait_for(f"{machine.name} has shut down", lambda: machine.boots > boots or not machine.is_on(), 150)
 
 

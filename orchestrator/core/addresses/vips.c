@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -41,15 +42,37 @@ static uint8_t count_stretches(const struct core *core, const struct vip *vip)
     return stretches > vip->stretches ? stretches : vip->stretches;
 }
 
+static uint32_t usual_lease_ms(const struct core *core, const struct vip *vip, bool guards)
+{
+    uint32_t lease_ms = plain_lease_ms(core, vip, guards);
+    for (uint8_t i = 0; i < count_stretches(core, vip) && lease_ms <= LEASE_MAX_MS / 2; i++)
+        lease_ms *= 2;
+    return lease_ms;
+}
+
+/* A holder that shuts down has no use for a long lease, which the next leader would wait out. */
 static uint32_t lease_for(const struct core *core, const struct vip *vip, bool guards)
 {
     if (vip->is_kept)
         return 0;
-    uint32_t lease_ms = plain_lease_ms(core, vip, guards);
-    for (uint8_t i = 0; i < count_stretches(core, vip) && lease_ms <= LEASE_MAX_MS / 2; i++)
-        lease_ms *= 2;
-    uint32_t stop_ms = controllers_stop_lease_ms(core);
+    uint32_t lease_ms = usual_lease_ms(core, vip, guards);
+    uint32_t stop_ms =
+        shutdown_has_begun(core_node(core, vip->holder)) ? 0 : controllers_stop_lease_ms(core);
     return stop_ms > lease_ms ? stop_ms : lease_ms;
+}
+
+bool vip_awaits_stop_lease(const struct core *core, const struct vip *vip, uint32_t lease_ms)
+{
+    if ((vip->phase != VIP_HELD && vip->phase != VIP_GRANTED) || vip->granted_lease_ms == 0 ||
+        vip->denied_ms != 0 || core_node(core, vip->holder)->reach != REACH_UP)
+        return false;
+    return vip->phase != VIP_HELD ||
+           (vip->granted_lease_ms < lease_ms && !shutdown_has_begun(core_node(core, vip->holder)));
+}
+
+bool vip_may_have_stop_lease(const struct core *core, const struct vip *vip)
+{
+    return vip->wait_ms > lease_wait_ms(usual_lease_ms(core, vip, false), false);
 }
 
 /* How many of its leases ran out lately: its holder is slow, or whoever leads is. */

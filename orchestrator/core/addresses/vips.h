@@ -91,4 +91,11 @@ int64_t vip_expiry_ms(const struct core *core, const struct vip *vip);
 /* Have clients lost it? After an outage they have until a node holds it again. */
 bool vip_is_missing(const struct core *core, const struct vip *vip);
 
+/* Should a controller whose stop leaves no leader still wait for this address to get a lease of
+ * that length? It waits for no holder that is unreachable or cannot have the address. */
+bool vip_awaits_stop_lease(const struct core *core, const struct vip *vip, uint32_t lease_ms);
+
+/* Would another node have to wait longer than the policy explains? */
+bool vip_may_have_stop_lease(const struct core *core, const struct vip *vip);
+
 #endif

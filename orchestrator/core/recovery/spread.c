@@ -16,6 +16,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -117,6 +118,9 @@ static enum rule reason_to_leave(const struct core *core, const struct vip *vip,
     text_format(why, LINE_SIZE, _("%s is in maintenance"), node->name);
     if (node->in_maintenance)
         return RULE_DRAIN;
+    text_format(why, LINE_SIZE, _("%s is shutting down"), node->name);
+    if (shutdown_drains(core, node))
+        return RULE_DRAIN;
     text_format(why, LINE_SIZE, "%s %s", node->name,
                 node->fence == FENCE_DONE ? _("is off")
                                           : _("is unreachable, and its lease has expired"));
@@ -176,7 +180,8 @@ static bool may_leave(const struct core *core, int32_t service, int32_t i, enum 
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit for %s", vip->address);
         return false;
     }
-    if (rule == RULE_DRAIN && count_left(core, s, vip->holder) < dependency_count_needed(core, s)) {
+    if (rule == RULE_DRAIN && !shutdown_has_begun(node) &&
+        count_left(core, s, vip->holder) < dependency_count_needed(core, s)) {
         rule_decide(d, trace, RULE_DRAIN, "fewer than %u members would be left without %s",
                     dependency_count_needed(core, s), node->name);
         return false;

@@ -5,6 +5,7 @@
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 static bool is_reachable(const struct node *node)
@@ -39,7 +40,8 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
         return false;
     if (node->roll == NODE_ROLL_COMMAND)
         return false;
-    bool is_left_alone = node->in_maintenance && node->roll != NODE_ROLL_WAITS;
+    bool is_left_alone =
+        (node->in_maintenance && node->roll != NODE_ROLL_WAITS) || shutdown_has_begun(node);
     return is_of_move || (!is_left_alone && decide_is_allowed(core, m->service, NULL, &d));
 }
 

@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/common_cause.h"
 
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 
@@ -180,7 +181,8 @@ static void note_failures(struct core *core)
     }
     for (int32_t i = 0; i < core_busy_node_count(core); i++) {
         const struct node *own = core_node(core, i);
-        if (own->members == NONE || (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
+        if (own->members == NONE || shutdown_has_begun(own) ||
+            (own->in_maintenance && core->rules >= RULES_SAFE_MAINTENANCE))
             continue;
         if (own->is_discovered && own->is_seen_only)
             continue; /* A source must not stop all failovers by listing dead nodes. */

@@ -18,6 +18,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
 #include "orchestrator/core/verdicts/probation.h"
@@ -249,16 +250,20 @@ static void decide_unmeasured(const struct core *core, const struct service *s,
         rule_decide(d, trace, RULE_UNKNOWN, "%s", text);
 }
 
-/* Rule 6: the active member's node is in maintenance. */
+/* Rule 6: the active member's node is in maintenance, or is shutting down. */
 static void decide_drain(const struct core *core, int32_t service, struct rule_trace *trace,
                          struct decision *d)
 {
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active);
+    int32_t node = core_member(core, s->active)->node;
+    bool is_leaving = shutdown_drains(core, core_node(core, node));
     if (best == NONE)
         settle_no_candidate(core, service, s->active, trace, d);
-    else if (may_move_as_planned(core, service, best, trace, d))
-        decide_move(core, trace, d, RULE_DRAIN, best, _("its node is in maintenance"));
+    else if (may_move_as_planned(core, service, best, trace, d) &&
+             (!is_leaving || target_node_has_answered(core, best, node, trace, d)))
+        decide_move(core, trace, d, RULE_DRAIN, best,
+                    is_leaving ? _("its node is shutting down") : _("its node is in maintenance"));
 }
 
 /* Rule 16 ends on evidence: the member works where it is and belongs there, or its node can be
@@ -276,7 +281,7 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
         core_service_more(core, s)->moved_ms +
         unconfirmed_stop_delay_ms(core, active, hold_ms > STOP_AGAIN_MS ? hold_ms : STOP_AGAIN_MS);
     bool works = active->verdict == STATE_OK || active->verdict == STATE_WARNING;
-    bool belongs = !node->in_maintenance &&
+    bool belongs = !node->in_maintenance && !shutdown_has_begun(node) &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
                    decide_ties_are_met(core, service);
     bool can_be_off = node->reach == REACH_DOWN && fence_can(core, active->node);
@@ -357,7 +362,8 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     if (decide_is_held(core, active->node, service, trace, d))
         return;
     bool is_gone = core->rules >= RULES_SAFE && address_loss_is_certain(core, service, NULL, d);
-    if (node->in_maintenance && !is_gone && dependency_head(core, service) == service) {
+    bool is_drained = node->in_maintenance || shutdown_drains(core, node);
+    if (is_drained && !is_gone && dependency_head(core, service) == service) {
         decide_drain(core, service, trace, d);
         return;
     }

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
 
@@ -71,6 +72,8 @@ const char *decide_restart_obstacle(const struct core *core, int32_t member, str
     }
     if (node->in_maintenance)
         return _("its node is in maintenance");
+    if (shutdown_has_begun(node) && node->reach == REACH_UP)
+        return _("its node is shutting down");
     if (node->verdict == STATE_CRITICAL)
         return _("its node is down");
     if (node->reach != REACH_UP) {

@@ -11,6 +11,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/rule_trace.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/probation.h"
@@ -82,6 +83,10 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "%s", pause_text(core, pause, text));
     if (node->in_maintenance)
         return refuse(reason, "%s is in maintenance", node->name);
+    if (shutdown_has_begun(node))
+        return refuse(reason,
+                      node->reach == REACH_UP ? "%s is shutting down" : N_("%s was shut down"),
+                      node->name);
     if (node->fence == FENCE_DONE || node->fence == FENCE_RUNNING)
         return refuse(reason,
                       node->fence == FENCE_DONE ? "%s was switched off"

@@ -3,6 +3,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -28,7 +29,7 @@ static bool fails_by_itself(const struct core *core, int32_t i)
     bool is_down = m->verdict == STATE_CRITICAL ||
                    (m->verdict == STATE_UNKNOWN && shared_cause_of(core, m) != RULE_NONE);
     return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node->reach == REACH_UP &&
-           node->verdict != STATE_CRITICAL && !node->in_maintenance;
+           node->verdict != STATE_CRITICAL && !node->in_maintenance && !shutdown_has_begun(node);
 }
 
 /* Returns the cause that most controllers report for its failed check. */

@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/target_node.h"
 
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 
 bool target_node_has_answered(const struct core *core, int32_t member, int32_t lost,
@@ -7,13 +8,19 @@ bool target_node_has_answered(const struct core *core, int32_t member, int32_t l
 {
     int32_t i = core_member(core, member)->node;
     const struct node *node = core_node(core, i), *other = core_node(core, lost);
-    if (core->rules < RULES_SAFE || other->reach != REACH_DOWN ||
-        node->answered_ms >= other->reach_since_ms)
+    bool is_leaving = shutdown_drains(core, other);
+    int64_t since_ms = is_leaving ? other->leaving_ms : other->reach_since_ms;
+    if (core->rules < RULES_SAFE || (other->reach != REACH_DOWN && !is_leaving) ||
+        node->answered_ms >= since_ms)
         return true;
-    if (node->ask_order == 0 || node->asked_ms < other->reach_since_ms)
+    if (node->ask_order == 0 || node->asked_ms < since_ms)
         d->ask = i + 1;
-    rule_decide(d, trace, RULE_OUT_OF_REACH, "checking %s first: it may have failed like %s",
-                node->name, other->name);
+    if (is_leaving)
+        rule_decide(d, trace, RULE_WAITING, "checking %s first: it may be shutting down like %s",
+                    node->name, other->name);
+    else
+        rule_decide(d, trace, RULE_OUT_OF_REACH, "checking %s first: it may have failed like %s",
+                    node->name, other->name);
     return false;
 }
 

@@ -5,8 +5,8 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
-/* For a member that is to take over from a node that is out of reach. Settles the decision by rule
- * 19 if its node has to be asked first. */
+/* For a member that is to take over from a node that is out of reach or shutting down. Settles the
+ * decision if its node has to be asked first. */
 bool target_node_has_answered(const struct core *core, int32_t member, int32_t lost,
                               struct rule_trace *trace, struct decision *decision);
 

@@ -151,6 +151,9 @@ static void visit_node(struct visit *v, struct node *node)
     if (v->version >= VERSION_HEALTH) {
         visit_bool(v, &node->is_silent);
         visit_time(v, &node->parent_back_ms);
+        visit_time(v, &node->leaving_ms);
+        visit_u64(v, &node->leaving_term);
+        visit_time(v, &node->excused_until_ms);
     }
     if (node->site != NO_SITE)
         visit_bool(v, &node->is_drained_with_site);

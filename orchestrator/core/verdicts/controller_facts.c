@@ -7,6 +7,7 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -349,6 +350,8 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
         reach_set(core, i, reach, f->reach.text, effects);
         stale_held(core, i); /* Whether it keeps them may change while it stays unreachable. */
     }
+    if (seat == core->leader && reach == REACH_UP)
+        shutdown_apply(core, i, f->reach.is_leaving, effects);
     partners_apply_reach(core, i, seat, f, effects);
     if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
         profile_is_selected(core)) {

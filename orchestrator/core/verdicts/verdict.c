@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/check_news.h"
@@ -348,7 +349,8 @@ static void note_fall(struct core *core, int32_t i, enum state before)
     const struct service *s = core_service(core, member->service);
     bool is_needed = s->run == RUN_EVERYWHERE || s->active == i;
     if (core->rules >= RULES_RESTRAINT) {
-        is_needed &= !member->was_down && !core_node(core, member->node)->in_maintenance;
+        is_needed &= !member->was_down && !core_node(core, member->node)->in_maintenance &&
+                     !shutdown_has_begun(core_node(core, member->node));
         member->was_down = before == STATE_CRITICAL && member->verdict == STATE_UNKNOWN;
     }
     if (member->verdict == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&

@@ -48,7 +48,7 @@ static void add_node(struct slice_key *key, const struct node *from)
     CLEAR(node.outage), CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
     flatten_text(node.frozen);
     node.since_ms = node.answered_ms = node.asked_ms = node.maintenance_since_ms = 0;
-    node.fallen_ms = node.failed_ms = 0;
+    node.fallen_ms = node.failed_ms = node.excused_until_ms = 0;
     node.diagnosis = 0;
     node.is_to_diagnose = node.may_fail = false;
     if (node.reach == REACH_UP)

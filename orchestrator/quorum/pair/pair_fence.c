@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/pair.h"
@@ -104,7 +105,8 @@ static uint32_t count_duties(const struct core *core, int32_t node)
 static bool is_leaving(const struct core *core, const struct machine_of_pair *machine)
 {
     return core->controllers[machine->member->seat - 1].is_stopping ||
-           core_node(core, machine->node)->in_maintenance;
+           core_node(core, machine->node)->in_maintenance ||
+           shutdown_has_begun(core_node(core, machine->node));
 }
 
 /* These holds apply to both machines, because one that held back alone would lose the race. */

@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -91,6 +92,25 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
         lead->extend_until_ms = until_ms;
 }
 
+/* Lists the nodes that are shutting down: those that have to wait, or the others. */
+static char **leaving_nodes(const struct quorum *q, bool must_wait, size_t *count)
+{
+    const struct core *core = q->machine.core;
+    char **names = NULL;
+    if (core == NULL || !q->is_leading)
+        return NULL;
+    for (int32_t i = 0; i < core_busy_node_count(core); i++) {
+        if (!shutdown_drains(core, core_node(core, i)) || shutdown_must_wait(core, i) != must_wait)
+            continue;
+        if (names == NULL)
+            names = calloc((size_t)core_node_count(core), sizeof(*names));
+        if (names == NULL)
+            return NULL;
+        names[(*count)++] = core_node(core, i)->name;
+    }
+    return names;
+}
+
 static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
@@ -105,12 +125,16 @@ static void send_lead(struct quorum *q, bool is_forced)
     fill_pair(q, &lead);
     lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;
     lead.doubted = doubted_nodes(q, &lead.n_doubted);
+    lead.leaving = leaving_nodes(q, true, &lead.n_leaving);
+    lead.dismissed = leaving_nodes(q, false, &lead.n_dismissed);
     lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
     lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
     if (is_forced || is_news(&lead, &q->last_lead))
         link_send(q->actor.link, MESSAGE_OF(LEAD, lead, &lead), -1);
     free(lead.doubted);
-    lead.doubted = NULL;
+    free(lead.leaving);
+    free(lead.dismissed);
+    lead.doubted = lead.leaving = lead.dismissed = NULL;
     q->last_lead = lead;
     q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;
 }

@@ -10,6 +10,7 @@
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/notify/silence_note.h"
+#include "orchestrator/status/view/lease_wait.h"
 #include "orchestrator/status/view/placement.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/process.h"
@@ -576,7 +577,7 @@ void api_check(const struct view *view, int32_t check, struct buf *out)
 void api_why(const struct view *view, int32_t service, struct buf *out)
 {
     struct explanation list[EXPLANATIONS_MAX];
-    uint32_t count = core_explain(view->core, service, list);
+    uint32_t count = lease_wait_explain(view, service, list);
     struct jsonw w = jsonw_begin(out);
     jsonw_array(&w, "rules");
     for (uint32_t i = 0; i < count; i++) {

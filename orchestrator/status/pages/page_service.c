@@ -5,6 +5,7 @@
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
+#include "orchestrator/status/view/lease_wait.h"
 
 #include <string.h>
 
@@ -73,7 +74,7 @@ static void service_why(struct page *p, int32_t service)
     static const struct heading columns[] = {
         {"rule", N_("Rule")}, {"found", N_("Finding")}, {"settles", N_("Effect")}, {NULL, NULL}};
     struct explanation list[EXPLANATIONS_MAX];
-    uint32_t count = core_explain(p->view->core, service, list);
+    uint32_t count = lease_wait_explain(p->view, service, list);
     page_section(p, "why", "Why");
     page_table(p, "why", "The rules in the order of their evaluation", columns);
     for (uint32_t i = 0; i < count; i++) {

@@ -9,6 +9,7 @@
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/lease_wait.h"
 #include "orchestrator/status/view/policy_blame.h"
 #include "orchestrator/status/view/problem_partial.h"
 
@@ -240,7 +241,9 @@ static void write_service(const struct view *view, const struct finding *f, stru
         (member == NONE || !view_member_fails(view->core, member)))
         append_lost_vip(view, i, problem);
     append_failing_member(view, f, problem);
-    if (s->is_spread) {
+    if (lease_wait_describe(view, i, text)) {
+        append(problem, text);
+    } else if (s->is_spread) {
         write_spread(view, s, rule, why, problem);
     } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET) {
         append(problem, why);
