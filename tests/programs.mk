@@ -319,7 +319,7 @@ test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
 	tests/pair/pair_fixture.c tests/pair/pair_fixture.h
-test_gateway_rule_SOURCES += tests/pair/test_resignation.c
+test_gateway_rule_SOURCES += tests/pair/test_resignation.c tests/pair/test_beacons.c
 test_gateway_rule_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=timer_start,--wrap=link_send \
 	-Wl,--wrap=cluster_talk \
 	-Wl,--wrap=peers_send_orders,--wrap=engine_members,--wrap=engine_status,--wrap=engine_fresh_since \

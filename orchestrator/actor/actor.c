@@ -98,12 +98,17 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
         lead->leading && (!actor->is_leading || actor->term != lead->term || is_other_role);
     bool is_over = actor->is_leading && !lead->leading;
     bool could_extend = actor_may_extend(actor);
+    bool is_link_news =
+        actor->probes != (lead->probes != 0) || actor->withdraws != (lead->withdraws != 0);
     if (is_other_role) /* One term may have orders of both kinds, and the new ones follow. */
         actor->orders_term = 0;
     actor->is_keeping = lead->keeping;
     actor->is_leading = lead->leading;
     actor->fresh_until_ms = lead->fresh_until_ms;
     actor->extend_until_ms = lead->extend_until_ms;
+    actor->acquire_until_ms = lead->acquire_until_ms;
+    actor->probes = lead->probes;
+    actor->withdraws = lead->withdraws;
     actor->short_until_ms = lead->short_until_ms;
     actor->fence_until_ms = lead->fence_until_ms;
     actor->confirmed_ms = lead->confirmed_ms;
@@ -123,7 +128,9 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     actor->longest_fresh_ms = lead->longest_fresh_ms;
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         lease_sender_doubt(node, is_doubted(lead, node->name));
-    if (!is_new && !could_extend && actor_may_extend(actor))
+    if (lead->announces)
+        announce_again(actor);
+    if (!is_new && (is_link_news || (!could_extend && actor_may_extend(actor))))
         lease_sender_beat_all(actor); /* leases have waited for this */
     lease_sender_resume(actor);
     lease_sender_answer_leaving(actor, lead);
@@ -163,7 +170,7 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD) {
         Ephor__LeadHeard heard = EPHOR__LEAD_HEARD__INIT;
         on_lead(actor, m->lead);
-        if (actor->is_keeping)
+        if (actor->is_keeping || actor->acquire_until_ms != 0)
             nodes_describe_holders(actor, &heard);
         heard.obeyed_term = nodes_obeyed_term(actor);
         heard.overload = actor->overload;

@@ -75,6 +75,8 @@ struct actor {
     uint32_t rules;       /* that the cluster follows */
     int64_t fresh_until_ms;
     int64_t extend_until_ms;  /* the same for hold lines: no sooner */
+    int64_t acquire_until_ms; /* for acquisitions; 0: there is no further limit */
+    bool probes, withdraws;   /* as the Lead says */
     int64_t short_until_ms;   /* short leases may be used until then */
     int64_t overloaded_ms;    /* when something was last too slow for them; 0: never */
     char overload[TEXT_SIZE]; /* what, until the quorum process was told; "": nothing */

@@ -42,6 +42,12 @@ void announce_missed(struct pending_order *pending, bool is_missed)
     pending->is_missed = is_missed;
 }
 
+void announce_again(const struct actor *actor)
+{
+    for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
+        begin_anew(pending);
+}
+
 void announce_returned(const struct actor_node *node)
 {
     for (struct pending_order *pending = node->actor->pending; pending != NULL;

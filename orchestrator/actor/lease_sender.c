@@ -202,7 +202,7 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
 
 static bool may_acquire(const struct actor_node *node, const struct pending_order *pending)
 {
-    return node_boot_is_logged(node) && lease_ports_allow(node, pending);
+    return node->may_acquire && node_boot_is_logged(node) && lease_ports_allow(node, pending);
 }
 
 /* " +ADDRESS@DEV", " +ADDRESS@DEV/keep", or " ^ADDRESS@DEV/UNTIL" where it is guarded; with "?" in
@@ -220,7 +220,8 @@ static void hold_word(const struct actor_node *node, const struct pending_order 
         return;
     }
     bool acquires = pending->acquire && !pending->is_held && may_acquire(node, pending);
-    const char *probe = acquires && pending->probe ? "?" : "";
+    bool probes = pending->probe || (node->actor->probes && !pending->is_marker);
+    const char *probe = acquires && probes ? "?" : "";
     if (pending->guarded)
         text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~',
                     pending->address, until_cs);
@@ -235,6 +236,8 @@ enum { TURN_STAYS, TURN_LEAVES, TURN_COMES, TURNS };
 
 static int turn_of(const struct pending_order *pending, const struct actor_node *node)
 {
+    if (node->actor->withdraws)
+        return TURNS;
     if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE))
         return TURN_LEAVES;
     if (is_hold_of(pending, node) && (!pending->acquire || pending->is_held))
@@ -349,6 +352,8 @@ static void send_hold(struct actor_node *node, bool is_short)
     introduce_cluster(node);
     lease_ports_send(node);
     node->has_news = false;
+    node->may_acquire =
+        node->actor->acquire_until_ms == 0 || now_mono_ms() < node->actor->acquire_until_ms;
     node->seq++;
     node->promises.line_version = node->actor->orders_version;
     if (can_repeat(node, is_short, &text)) {
@@ -422,7 +427,8 @@ void lease_sender_beat(struct actor_node *node)
     }
     bool is_short = short_lease_choose(node) > 0;
     lease_sender_arm(node);
-    if (!is_open || node->is_watched || !actor_may_extend(node->actor))
+    bool withdraws = node->actor->withdraws && node->held_count > 0;
+    if (!is_open || node->is_watched || !(actor_may_extend(node->actor) || withdraws))
         lease_sender_ask(node);
     else if (is_outdated(node, is_short))
         lease_sender_ask_first(node);

@@ -98,6 +98,7 @@ struct actor_node {
     uint64_t answered_seq;          /* of the last line answered */
     int64_t sent_ms;                /* since when an answer is awaited; 0: none is */
     bool has_news;                  /* orders changed while it was at a hold line */
+    bool may_acquire;               /* The link allowed that when the last line was composed. */
     int64_t uptime_cs, received_ms; /* U and R: the node's clock, and when we heard it */
     char boot[BOOT_SIZE];
     char **held; /* ADDRESS@INTERFACE, sorted, in one block with their texts; NULL: nothing yet */

@@ -98,8 +98,9 @@ void nodes_describe_holders(const struct actor *actor, Ephor__LeadHeard *heard)
             count += pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD);
         bool answers = node->phase == NODE_WARM || node->phase == NODE_OPEN;
         *(answers ? &heard->holds_reached : &heard->holds_unreached) += count;
-        if (count > 0 && answers && actor->is_leading && node->outranked_term == actor->term &&
-            node->rival_epoch > heard->outranked_epoch)
+        heard->holds_present += node->phase == NODE_OPEN ? (uint32_t)node->held_count : 0;
+        if ((count > 0 || !actor->is_keeping) && answers && actor->is_leading &&
+            node->outranked_term == actor->term && node->rival_epoch > heard->outranked_epoch)
             heard->outranked_epoch = node->rival_epoch;
     }
 }

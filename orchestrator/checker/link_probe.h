@@ -15,7 +15,8 @@ struct link_probe *link_probe_new(struct loop *loop, struct neighbours *neighbou
                                   link_probe_cb *cb, void *data);
 void link_probe_free(struct link_probe *probe); /* NULL is fine */
 
-/* The callback runs after request->wait_ms. A request during that time is ignored. */
+/* The callback runs after request->wait_ms. A request during that time is ignored. After a request
+ * with a beacon, it also runs for each beacon of that cluster. */
 void link_probe_start(struct link_probe *probe, const Ephor__LinkProbe *request);
 
 #endif

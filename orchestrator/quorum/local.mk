@@ -39,6 +39,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/observer/observer_peers.c orchestrator/quorum/observer/observer_peers.h \
 	orchestrator/quorum/observer/observer_process.c orchestrator/quorum/observer/observer_process.h \
 	orchestrator/quorum/observer/observer_state.h \
+	orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/beacon_rule.h \
+	orchestrator/quorum/pair/pair_beacons.c orchestrator/quorum/pair/pair_beacons.h \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/gateway_rule.h \
 	orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair.h \
 	orchestrator/quorum/pair/pair_fence.c \

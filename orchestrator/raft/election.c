@@ -136,13 +136,16 @@ static bool has_missed_takeover(const struct raft *raft)
            raft->term > log_terms_last_term(raft) + RAFT_ALONE_TERMS;
 }
 
-/* The candidate that has just received this server's vote gets the time to use it. */
+/* The candidate that has just received this server's vote gets the time to use it. Of leaders,
+ * only a sole voter stands, since it wins at once. */
 void election_stand(struct raft *raft, struct raft_update *update, uint64_t above)
 {
     int64_t heard_ms = raft->received_ms > raft->voted_ms ? raft->received_ms : raft->voted_ms;
     bool is_waiting = raft->role == RAFT_FOLLOWER && raft->voted_for != raft->params.id &&
                       raft->now_ms < heard_ms + election_patience_ms(raft);
-    if (raft->role == RAFT_LEADER || is_waiting || !may_campaign(raft) || has_missed_takeover(raft))
+    bool outbids = above >= raft->term && membership_quorum(&raft->config.membership) == 1;
+    if ((raft->role == RAFT_LEADER && !outbids) || is_waiting || !may_campaign(raft) ||
+        has_missed_takeover(raft))
         return;
     if (above > raft->term)
         raft->term = above;

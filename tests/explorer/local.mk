@@ -73,3 +73,9 @@ VIRTUAL_TESTS += promise_explorer
 promise_explorer_SOURCES = tests/explorer/promise_explorer.c tests/sim/kernel.c
 promise_explorer_CFLAGS = $(lease_explorer_CFLAGS)
 promise_explorer_LDADD = $(lease_explorer_LDADD)
+
+# The beacons of a pair.
+check_PROGRAMS += link_explorer
+VIRTUAL_TESTS += link_explorer
+link_explorer_SOURCES = tests/explorer/link_explorer.c
+link_explorer_LDADD = libquorum.a libbase.a

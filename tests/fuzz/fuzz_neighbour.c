@@ -21,5 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                       memmem(packet, size, neighbour.mac, MAC_SIZE) == NULL ||
                       memmem(packet, size, neighbour.address.bytes, is_v6 ? 16 : 4) == NULL))
         abort();
+    const uint8_t *beacon = neighbour_find_beacon(packet, size, is_v6);
+    if (beacon != NULL && (is_answer || beacon + BEACON_SIZE > packet + size))
+        abort();
     return 0;
 }

@@ -17,8 +17,10 @@ struct pair_world {
     bool is_storage_broken;
     /* The quorum process has caused the rest. */
     bool has_gone_alone;
-    void *waiting_takeover; /* The mock never commits it. */
-    Ephor__Lead lead;       /* the last one that it sent to the actor */
+    void *waiting_takeover;      /* The mock never commits it. */
+    Ephor__Lead lead;            /* the last one that it sent to the actor */
+    uint8_t beacon[BEACON_SIZE]; /* of the last probe */
+    size_t probed_vips;
     char refusal[LINE_SIZE];
 };
 

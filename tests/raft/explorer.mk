@@ -26,10 +26,11 @@ raft_explorer_LDADD = libraftexplorer.a $(XXHASH_LIBS)
 
 # Wider bounds: about a quarter of an hour.
 .PHONY: check-explore
-check-explore: explorer lease_explorer promise_explorer raft_explorer
+check-explore: explorer lease_explorer promise_explorer link_explorer raft_explorer
 	EXPLORE_STATES=1500000 ./explorer
 	./lease_explorer 5 1
 	./lease_explorer 4 2
 	./promise_explorer 2 9
 	./promise_explorer 3 8
+	./link_explorer 5
 	./raft_explorer --long

@@ -24,7 +24,7 @@ static bool has_address(const struct whole_node *node, const struct ip_address *
     int32_t number = address->bytes[3] - 1;
     if (target_of(address) == VIP)
         return whole_node_holds(node, number);
-    return node->index == number && !node->is_down && !node->is_paused;
+    return node->index == number && !node->is_down && (!node->is_paused || node->is_hung);
 }
 
 int segment_find(const struct ip_address *address, struct segment *segment)
@@ -32,6 +32,11 @@ int segment_find(const struct ip_address *address, struct segment *segment)
     const struct whole_controller *c = find_caller()->controller;
     *segment = (struct segment){.index = 1, .has_address = has_address(c->host, address)};
     return c->host->is_unplugged && !c->whole->link.hides_cable ? ERR_CLOSED : ERR_OK;
+}
+
+static bool is_neighbour(const struct whole_node *a, const struct whole_node *b)
+{
+    return a != b && !a->is_unplugged && !b->is_unplugged && !a->whole->link.is_split;
 }
 
 static bool is_answered(const struct whole_controller *c, const struct ip_address *address)
@@ -42,7 +47,7 @@ static bool is_answered(const struct whole_controller *c, const struct ip_addres
     if (target_of(address) == GATEWAY)
         return !whole->link.is_gateway_cut[c->id];
     for (int32_t n = 0; n < whole->profile.nodes; n++)
-        if (!whole->nodes[n].is_unplugged && has_address(&whole->nodes[n], address))
+        if (is_neighbour(c->host, &whole->nodes[n]) && has_address(&whole->nodes[n], address))
             return true;
     return false;
 }
@@ -63,6 +68,30 @@ static void on_answer(struct whole_call *call)
     question->cb(question->data, mac);
 }
 
+static void on_beacon(struct whole_call *call)
+{
+    const struct whole_link *link = &call->whole->link;
+    uint32_t id = call->process->controller->id;
+    const struct question *question = link->listeners[id].question;
+    if (question != NULL && link->listeners[id].life == call->process->life)
+        question->on_beacon(question->data, call->bytes);
+}
+
+static void send_beacon(const struct process *process, struct question *question)
+{
+    const struct whole_controller *c = process->controller;
+    struct whole *whole = c->whole;
+    whole->link.listeners[c->id].question = question;
+    whole->link.listeners[c->id].life = process->life;
+    for (int32_t id = 1; id <= whole->controllers_count; id++) {
+        struct whole_controller *to = &whole->controllers[id];
+        if (to->host != NULL && is_neighbour(c->host, to->host) && to->checker.is_up &&
+            (!to->host->is_paused || to->host->is_hung) && !is_lost(c, MACHINE))
+            whole_send_in(whole, sim_between(&whole->world->random, 50, 2500), &to->checker,
+                          on_beacon, NULL, question->beacon, BEACON_SIZE);
+    }
+}
+
 /* The answer that is on its way is kept in `next`, so that the end of the question can stop it. */
 int neighbours_ask(struct neighbours *neighbours, struct question *question,
                    const struct segment *segment)
@@ -71,6 +100,8 @@ int neighbours_ask(struct neighbours *neighbours, struct question *question,
     const struct whole_controller *c = process->controller;
     (void)neighbours;
     question->segment = segment->index;
+    if (question->beacon != NULL)
+        send_beacon(process, question);
     if (is_lost(c, target_of(&question->address)) || !is_answered(c, &question->address))
         return ERR_OK;
     int64_t delay_us = sim_between(&c->whole->world->random, 100, 5000);

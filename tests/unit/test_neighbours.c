@@ -123,6 +123,47 @@ TEST(all_who_have_it_answer)
     ck_assert_int_ne(memcmp(v4.macs[0], v4.macs[1], MAC_SIZE), 0);
 }
 
+static void on_beacon(void *data, const uint8_t beacon[BEACON_SIZE])
+{
+    struct heard *heard = data;
+    heard->count += memcmp(beacon, "from the peer", BEACON_SIZE) == 0;
+}
+
+static void ask_with_beacon(struct neighbours *asker, struct question *question,
+                            const char *gateway)
+{
+    struct segment segment = segment_of(gateway);
+    question->cb = on_answer;
+    question->on_beacon = on_beacon;
+    ck_assert(neighbour_parse_address(gateway, &question->address));
+    ck_assert_int_eq(neighbours_ask(asker, question, &segment), ERR_OK);
+}
+
+TEST(the_gateway_answers_a_question_with_a_beacon_and_the_peer_receives_it, .rows = 2)
+{
+    const char *gateway = _i == 0 ? "10.9.0.11" : "fd09::11";
+    struct heard here = {.wanted = 1}, there = {.wanted = 1};
+    struct question own = {.data = &here, .beacon = (const uint8_t *)"from this one"};
+    struct question other = {.data = &there, .beacon = (const uint8_t *)"from the peer"};
+    char path[64];
+    if (!segment_init())
+        return;
+    machine_new(11);
+    snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)machine_new(12));
+    ask_with_beacon(neighbours, &own, gateway);
+    ck_assert(wait_until(loop, is_received, &here, 5000));
+    int network = open(path, O_RDONLY | O_CLOEXEC);
+    ck_assert_int_eq(setns(network, CLONE_NEWNET), 0);
+    close(network);
+    struct neighbours *peer = neighbours_new(loop);
+    ask_with_beacon(peer, &other, gateway);
+    here.wanted = 2;
+    ck_assert(wait_until(loop, is_received, &here, 5000));
+    neighbours_end(peer, &other);
+    neighbours_end(neighbours, &own);
+    neighbours_free(peer);
+}
+
 /* Neither who has the address nor who only hears the question; of IPv6 the one who answers learns
  * whom to answer. */
 TEST(nobody_learns_anything_about_the_address)

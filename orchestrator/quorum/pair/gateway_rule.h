@@ -23,6 +23,9 @@ struct gateway_probe {
     bool gateway_answers, peer_answers;
 };
 
+int64_t gateway_gap_max_ms(int64_t x_ms);
+int64_t gateway_silence_ms(int64_t x_ms); /* A longer one implies a gap at the other controller. */
+
 void gateway_note_contact(struct gateway_view *view, int64_t contact_ms);
 /* Any message ends the silence: the answer to it may have connected the other controller. */
 void gateway_note_heard(struct gateway_view *view, int64_t heard_ms);
@@ -31,6 +34,7 @@ void gateway_note_probe(struct gateway_view *view, const struct gateway_probe *p
 /* Leases may be extended before this time. */
 int64_t gateway_extend_until_ms(const struct gateway_view *view, int64_t x_ms);
 
+bool gateway_is_silent(const struct gateway_view *view, int64_t x_ms); /* for that long */
 bool gateway_allows_takeover(const struct gateway_view *view, int64_t now_ms, int64_t x_ms);
 
 /* A probe that begins now can allow the takeover, and the earlier ones could not. */

@@ -1,6 +1,7 @@
 /* A cluster of two voters; doc/decisions/pair.md has the safety argument.
  *   pair.c           Without a leader, a controller *keeps* the addresses: it extends their leases.
  *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
+ *   pair_beacons.c   The same if it is not strict; beacon_rule.h judges those.
  *   pair_fence.c     Fence devices as the tie-breaker.
  *   takeover.c       One controller goes on alone, and what happens if both did.
  * All of it applies only while the members are marked as a pair for this controller; see votes.h.
@@ -9,7 +10,7 @@
 #define QUORUM_PAIR_PAIR_H
 
 #include "orchestrator/machine/machine.h"
-#include "orchestrator/quorum/pair/gateway_rule.h"
+#include "orchestrator/quorum/pair/pair_beacons.h"
 
 #include <limits.h>
 
@@ -44,6 +45,7 @@ struct pair {
     int64_t stand_ms, stand_pause_ms; /* when it may outbid the other controller, and next time */
 
     struct gateway_view gateway;
+    struct pair_beacons beacons;
     int64_t probed_ms; /* when the checker was last asked */
     struct pair_fence fence;
     char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
@@ -62,6 +64,12 @@ void pair_reset(struct quorum *q); /* The members have changed, or a snapshot ha
 void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 
 /* ---- pair_gateway.c */
+enum { PROBED_VIPS_MAX = 8, PROBE_TEST_MS = 5000 };
+struct engine_status;
+bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status);
+int64_t pair_gateway_late_ms(const struct quorum *q); /* So long without contact starts probes. */
+bool pair_gateway_is_test_due(const struct quorum *q);
+void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe);
 void pair_gateway_work(struct quorum *q);
 void pair_gateway_take_over(struct quorum *q); /* if the rule allows it */
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
@@ -71,6 +79,7 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms);
 
 /* ---- pair_fence.c */
+int32_t pair_find_node(const struct core *core, const Ephor__ClusterMember *member); /* or NONE */
 void pair_fence_work(struct quorum *q); /* at each beat */
 void pair_fence_cancel(struct quorum *q);
 bool pair_fence_can_work(const struct quorum *q);

@@ -31,7 +31,7 @@ struct machines {
 };
 
 /* A boot id is not evidence enough here, because containers share that of their host. */
-static int32_t find_node(const struct core *core, const Ephor__ClusterMember *member)
+int32_t pair_find_node(const struct core *core, const Ephor__ClusterMember *member)
 {
     Ephor__RollController controller = EPHOR__ROLL_CONTROLLER__INIT;
     char host[TEXT_SIZE];
@@ -67,7 +67,7 @@ static bool find_machines(const struct quorum *q, struct machines *machines,
     for (size_t i = 0; i < m->n_members; i++)
         if (m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
             *(m->members[i]->id == q->controller ? &machines->own : &machines->other) =
-                (struct machine_of_pair){m->members[i], find_node(core, m->members[i])};
+                (struct machine_of_pair){m->members[i], pair_find_node(core, m->members[i])};
     if (machines->own.member == NULL || machines->other.member == NULL ||
         describe_flaw(core, &machines->own, problem) ||
         describe_flaw(core, &machines->other, problem))

@@ -11,19 +11,19 @@
 
 #include <string.h>
 
-enum { TEST_MS = 5000, VIPS_MAX = 8 };
-
-static bool has_gateway(const struct quorum *q)
+static bool is_strict(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
-    return roster_is_pair_for(m, q->controller) && m->gateway[0] != '\0';
+    return roster_is_pair_for(m, q->controller) && m->gateway[0] != '\0' && !m->uses_beacons;
 }
 
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
 {
     int64_t until_ms = now_mono_ms() + fresh_ms;
     int64_t limit_ms =
-        has_gateway(q) ? gateway_extend_until_ms(&q->pair.gateway, fresh_ms) : until_ms;
+        is_strict(q) ? gateway_extend_until_ms(&q->pair.gateway, fresh_ms) : until_ms;
+    if (pair_beacons_are_used(q))
+        limit_ms = pair_beacons_own_until_ms(q);
     return limit_ms < until_ms ? limit_ms : until_ms;
 }
 
@@ -37,48 +37,66 @@ static void find_peer(const struct quorum *q, char host[TEXT_SIZE])
             text_split_port(m->members[i]->address, host, TEXT_SIZE, &port);
 }
 
+void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
+{
+    probe->gateway = engine_members(q->engine)->gateway;
+    probe->wait_ms = (uint32_t)q->fresh_ms / 4;
+    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
+    q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
+}
+
 static void send_probe(struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
     Ephor__LinkProbe probe = EPHOR__LINK_PROBE__INIT;
-    char peer[TEXT_SIZE], *vips[VIPS_MAX];
+    char peer[TEXT_SIZE], *vips[PROBED_VIPS_MAX];
     find_peer(q, peer);
-    probe.gateway = engine_members(q->engine)->gateway;
     probe.peer = peer;
     probe.vips = vips;
-    for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < VIPS_MAX; i++)
+    for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < PROBED_VIPS_MAX;
+         i++)
         if (core_vip(core, i)->holder != NONE && !core_vip(core, i)->is_kept &&
             !lease_is_marker(core_vip(core, i)->interface))
             vips[probe.n_vips++] = core_vip(core, i)->address;
-    probe.wait_ms = (uint32_t)q->fresh_ms / 4;
-    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, &probe), -1);
-    q->pair.probed_ms = now_mono_ms();
+    pair_gateway_send(q, &probe);
 }
 
 /* The silence counts from the first probe, so one missed heartbeat starts the probes. */
-static int64_t late_ms(const struct quorum *q)
+int64_t pair_gateway_late_ms(const struct quorum *q)
 {
     int64_t missed_ms = 3 * q->heartbeat_ms / 2;
     return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
+}
+
+/* A controller that has yet to apply an entry of this term may have missed a takeover. */
+bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status)
+{
+    return now_mono_ms() - status->proven_ms < q->fresh_ms && q->machine.term == status->term;
+}
+
+bool pair_gateway_is_test_due(const struct quorum *q)
+{
+    return q->pair.probed_ms == 0 || now_mono_ms() - q->pair.probed_ms >= PROBE_TEST_MS;
 }
 
 void pair_gateway_work(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     struct engine_status status;
-    if (!has_gateway(q)) {
+    pair_beacons_work(q);
+    if (!is_strict(q)) {
         pair->gateway = (struct gateway_view){.connected_ms = 0};
-        if (!engine_members(q->engine)->fences)
+        if (!engine_members(q->engine)->fences && !pair_beacons_are_used(q))
             pair->problem[0] = pair->warning[0] = '\0';
         return;
     }
     engine_status(q->engine, &status);
     int64_t now_ms = now_mono_ms();
-    /* A controller that has yet to apply an entry of this term may have missed a takeover. */
-    if (now_ms - status.proven_ms < q->fresh_ms && q->machine.term == status.term)
+    if (pair_gateway_has_contact(q, &status))
         gateway_note_contact(&pair->gateway, status.proven_ms);
-    bool is_late = pair->gateway.connected_ms != 0 && now_ms - status.proven_ms > late_ms(q);
-    if (is_late || pair->probed_ms == 0 || now_ms - pair->probed_ms >= TEST_MS)
+    bool is_late =
+        pair->gateway.connected_ms != 0 && now_ms - status.proven_ms > pair_gateway_late_ms(q);
+    if (is_late || pair_gateway_is_test_due(q))
         send_probe(q);
 }
 
@@ -89,14 +107,19 @@ static void note_problem(struct quorum *q, const Ephor__LinkProbed *probed)
     if (problem[0] == '\0' && !probed->gateway_answers)
         text_format(problem, sizeof(problem), "%s does not answer",
                     engine_members(q->engine)->gateway);
+    if (problem[0] == '\0' && pair_beacons_are_lost(q))
+        text_copy(problem, sizeof(problem),
+                  "the network drops the beacons of the other controller; set it with --strict");
     /* One lost answer is no problem. */
     if (problem[0] == '\0') {
         q->pair.warning[0] = '\0';
     } else if (q->pair.problem[0] != '\0' && q->pair.warning[0] == '\0') {
-        text_format(
-            q->pair.warning, sizeof(q->pair.warning),
-            "the tie-breaker does not work, so addresses expire if either machine fails: %s",
-            problem);
+        text_format(q->pair.warning, sizeof(q->pair.warning),
+                    "the tie-breaker does not work, so %s: %s",
+                    probed->gateway_answers && pair_beacons_are_lost(q)
+                        ? "both machines serve if they lose contact"
+                        : "addresses expire if either machine fails",
+                    problem);
         log_warning("pair", "%s", q->pair.warning);
     }
     text_copy(q->pair.problem, sizeof(q->pair.problem), problem);
@@ -111,10 +134,14 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
                                         .peer_answers =
                                             probed->peer_answers || probed->problem[0] != '\0'};
     bool was_connected = view->connected_ms != 0;
-    if (!has_gateway(q) || probe.asked_ms <= 0 || probe.asked_ms > probe.ended_ms ||
-        probe.ended_ms > now_mono_ms())
+    if (probe.asked_ms < 0 || probe.asked_ms > probe.ended_ms || probe.ended_ms > now_mono_ms())
         return;
-    note_problem(q, probed);
+    if (probe.asked_ms > 0 && (is_strict(q) || pair_beacons_are_used(q)))
+        note_problem(q, probed);
+    if (pair_beacons_are_used(q))
+        pair_beacons_on_probed(q, probed);
+    if (!is_strict(q) || probe.asked_ms == 0 || probed->beacon.len > 0)
+        return;
     gateway_note_probe(view, &probe, q->fresh_ms);
     if (gateway_lacks_one_probe(view, now_mono_ms(), q->fresh_ms))
         send_probe(q);
@@ -128,15 +155,17 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
 void pair_gateway_take_over(struct quorum *q)
 {
     struct engine_status status;
-    if (!q->pair.is_leaderless)
+    if (pair_beacons_are_used(q))
+        pair_beacons_take_over(q);
+    if (!is_strict(q) || !q->pair.is_leaderless)
         return;
     engine_status(q->engine, &status);
     gateway_note_heard(&q->pair.gateway, status.heard_ms);
     int64_t x_ms = core_longest_fresh_ms(quorum_newest(q)->core);
     if (!gateway_allows_takeover(&q->pair.gateway, now_mono_ms(),
                                  x_ms > q->fresh_ms ? x_ms : q->fresh_ms) ||
-        !roster_is_pair_for(engine_members(q->engine), q->controller) ||
-        !takeover_begin(q, TAKEOVER_BY_GATEWAY, "the gateway answers, and the other machine does not"))
+        !takeover_begin(q, TAKEOVER_BY_GATEWAY,
+                        "the gateway answers, and the other machine does not"))
         return;
     engine_status(q->engine, &status);
     q->pair.unrivalled_term = status.term;

@@ -37,6 +37,7 @@ static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
         fast_timing_note_overload(q, heard->overload);
     q->resignation.obeyed_term = heard->obeyed_term;
     pair_on_lead_heard(q, heard);
+    pair_beacons_outbid(q, heard->outranked_epoch);
 }
 
 static void take_link_probed(struct quorum *q, const Ephor__LinkProbed *probed)

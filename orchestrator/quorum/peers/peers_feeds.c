@@ -123,6 +123,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
     fill_pair(q, &lead);
+    pair_beacons_limit_lead(q, &lead);
     lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;
     lead.doubted = doubted_nodes(q, &lead.n_doubted);
     lead.leaving = leaving_nodes(q, true, &lead.n_leaving);

@@ -83,3 +83,37 @@ bool neighbour_read_advert(const uint8_t *packet, size_t size, struct neighbour 
     }
     return false;
 }
+
+/* The option is one of those that RFC 4727 leaves to experiments. */
+enum { BEACON_OPTION = 253, OPTION_HEAD = 2 };
+
+static size_t mark_offset(bool is_v6)
+{
+    return is_v6 ? SOLICIT_SIZE + OPTION_HEAD : ARP_SIZE;
+}
+
+size_t neighbour_add_beacon(uint8_t packet[QUESTION_SIZE_MAX], bool is_v6,
+                            const uint8_t beacon[BEACON_SIZE])
+{
+    const uint32_t mark = htonl(BEACON_MARK);
+    if (is_v6) {
+        memset(packet + SOLICIT_SIZE, 0, QUESTION_SIZE_MAX - SOLICIT_SIZE);
+        packet[SOLICIT_SIZE] = BEACON_OPTION;
+        packet[SOLICIT_SIZE + 1] = (QUESTION_SIZE_MAX - SOLICIT_SIZE) / OPTION_UNIT;
+    }
+    memcpy(packet + mark_offset(is_v6), &mark, sizeof(mark));
+    memcpy(packet + mark_offset(is_v6) + sizeof(mark), beacon, BEACON_SIZE);
+    return is_v6 ? QUESTION_SIZE_MAX : ARP_SIZE + sizeof(mark) + BEACON_SIZE;
+}
+
+/* Some gateways copy the padding into their reply, so only a question counts. */
+const uint8_t *neighbour_find_beacon(const uint8_t *packet, size_t size, bool is_v6)
+{
+    const uint32_t mark = htonl(BEACON_MARK);
+    size_t at = mark_offset(is_v6);
+    if (size < at + sizeof(mark) + BEACON_SIZE || memcmp(packet + at, &mark, sizeof(mark)) != 0)
+        return NULL;
+    bool is_question =
+        is_v6 ? packet[0] == ND_NEIGHBOR_SOLICIT : packet[ARP_OPERATION] == ARP_REQUEST;
+    return is_question ? packet + at + sizeof(mark) : NULL;
+}

@@ -52,6 +52,13 @@ static void call_back(struct neighbours *neighbours, const struct ear *ear,
     }
 }
 
+static void pass_beacon(const struct ear *ear, const uint8_t *beacon)
+{
+    for (struct question *q = ear->neighbours->questions; q != NULL; q = q->next)
+        if (q->segment == ear->segment && q->beacon != NULL)
+            q->on_beacon(q->data, beacon);
+}
+
 static void ear_close(struct ear *ear)
 {
     struct ear **at = &ear->neighbours->ears;
@@ -77,22 +84,28 @@ static void on_readable(void *data, int events)
         }
         if (size < 0)
             return;
-        if (ear->is_v6 ? neighbour_read_advert(packet, (size_t)size, &neighbour)
-                       : neighbour_read_reply(packet, (size_t)size, &neighbour))
+        const uint8_t *beacon = neighbour_find_beacon(packet, (size_t)size, ear->is_v6);
+        if (beacon != NULL)
+            pass_beacon(ear, beacon);
+        else if (ear->is_v6 ? neighbour_read_advert(packet, (size_t)size, &neighbour)
+                            : neighbour_read_reply(packet, (size_t)size, &neighbour))
             call_back(ear->neighbours, ear, &neighbour);
     }
 }
 
 /* ---------------------------------------------------------------- sockets */
 
-/* Only replies to this machine. It hears nothing until it is bound, which is after the filter. */
+/* Only replies to this machine, and beacons. It hears nothing until it is bound, which is after the
+ * filter. */
 static int open_v4(int segment)
 {
     struct sock_filter rules[] = {
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (unsigned)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 3),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 2),
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 6), /* the operation */
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 2 /* reply */, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 2 /* reply */, 2, 0),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, ARP_SIZE),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, BEACON_MARK, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, PACKET_SIZE),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
@@ -174,11 +187,25 @@ static ssize_t send_v4(int fd, const struct segment *segment, const struct quest
                               .sll_protocol = htons(ETH_P_ARP),
                               .sll_ifindex = segment->index,
                               .sll_halen = MAC_SIZE};
-    uint8_t packet[ARP_SIZE];
+    uint8_t packet[QUESTION_SIZE_MAX];
     memset(all.sll_addr, 0xff, MAC_SIZE);
     neighbour_write_request(packet, segment->mac, sender_of(segment, question),
                             question->address.bytes);
-    return sendto(fd, packet, sizeof(packet), 0, (const struct sockaddr *)&all, sizeof(all));
+    size_t size =
+        question->beacon == NULL ? ARP_SIZE : neighbour_add_beacon(packet, false, question->beacon);
+    return sendto(fd, packet, size, 0, (const struct sockaddr *)&all, sizeof(all));
+}
+
+static bool receive_solicitations(int fd, const struct sockaddr_in6 *group)
+{
+    const struct ipv6_mreq join = {group->sin6_addr, group->sin6_scope_id};
+    struct icmp6_filter filter;
+    ICMP6_FILTER_SETBLOCKALL(&filter);
+    ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &filter);
+    ICMP6_FILTER_SETPASS(ND_NEIGHBOR_SOLICIT, &filter);
+    if (setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &join, sizeof(join)) != 0)
+        return errno == EADDRINUSE;
+    return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof(filter)) == 0;
 }
 
 /* To the group of all whose address ends like this one. */
@@ -186,11 +213,15 @@ static ssize_t send_v6(int fd, const struct segment *segment, const struct quest
 {
     struct sockaddr_in6 group = {.sin6_family = AF_INET6,
                                  .sin6_scope_id = (uint32_t)segment->index};
-    uint8_t packet[SOLICIT_SIZE];
+    uint8_t packet[QUESTION_SIZE_MAX];
     inet_pton(AF_INET6, "ff02::1:ff00:0", &group.sin6_addr);
     memcpy(group.sin6_addr.s6_addr + 13, question->address.bytes + 13, 3);
     neighbour_write_solicit(packet, segment->mac, question->address.bytes);
-    return sendto(fd, packet, sizeof(packet), 0, (const struct sockaddr *)&group, sizeof(group));
+    if (question->beacon != NULL && !receive_solicitations(fd, &group))
+        return -1;
+    size_t size = question->beacon == NULL ? SOLICIT_SIZE
+                                           : neighbour_add_beacon(packet, true, question->beacon);
+    return sendto(fd, packet, size, 0, (const struct sockaddr *)&group, sizeof(group));
 }
 
 static void enlist(struct neighbours *neighbours, struct question *question)

@@ -1,6 +1,6 @@
 /* Asking a link who has an address. However much is asked, a process has one socket for each link
- * and family, and its filter lets only answers through, so that nobody else's packets wake it.
- * Takes CAP_NET_RAW.
+ * and family, and its filter lets only answers and beacons through, so that other packets do not
+ * wake it. Takes CAP_NET_RAW.
  *
  * Nobody's cache learns anything about the address from being asked (neighbours.c says how).
  * Whoever is about to take an address looks for others first, and takes a question of nobody for
@@ -23,6 +23,8 @@ struct question { /* the caller's memory; below the line it is ours, and zeroed 
     struct ip_address address;
     bool names_us; /* IPv4: tell who asks; else nobody learns anything from it */
     neighbour_cb *cb;
+    const uint8_t *beacon; /* It is sent with the question; NULL: none. */
+    void (*on_beacon)(void *data, const uint8_t beacon[BEACON_SIZE]); /* required with a beacon */
     void *data;
     /* ---- */
     bool is_open;

@@ -1,0 +1,293 @@
+/* Sends beacons at each beat while the other controller is missing, and applies beacon_rule.h. A
+ * leader with a quorum only answers them, which restrains a controller that has been replaced. */
+#include "orchestrator/quorum/pair/pair_beacons.h"
+
+#include "orchestrator/base/lease_name.h"
+#include "orchestrator/base/log.h"
+#include "orchestrator/consensus/roster.h"
+#include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/quorum.h"
+
+enum {
+    SEARCH_MS = 2000,       /* Each probe asks for the addresses for so long, ... */
+    SEARCH_AGAIN_MS = 1000, /* ... and then few do, because switches limit the rate of ARP. */
+    UNANSWERED_MAX = 3,
+    OUTBID_AGAIN_MS = 1000,
+    EPOCH_MAX =
+        4000000, /* Orders are numbered by the term, so a node must not exhaust the terms. */
+};
+
+bool pair_beacons_are_used(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    return m->uses_beacons && m->gateway[0] != '\0';
+}
+
+/* ---------------------------------------------------------------- what this controller is */
+
+static bool has_vote(const struct quorum *q)
+{
+    const Ephor__ClusterMember *self = roster_find(engine_members(q->engine), q->controller);
+    return self != NULL && self->kind == EPHOR__MEMBER_KIND__VOTER;
+}
+
+static bool is_sole_voter(const struct quorum *q)
+{
+    return engine_members(q->engine)->alone_wall_ms != 0 && has_vote(q);
+}
+
+/* The beacons of a controller that cannot go on alone must not keep the other one from it. */
+static bool is_able(const struct quorum *q, const struct engine_status *status)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    return q->is_storage_ok && !q->resignation.has_given_up && status->lost_index == 0 &&
+           roster_partner(m, q->controller) != NULL && (has_vote(q) || m->alone_wall_ms != 0);
+}
+
+/* A connected controller has to prove each contact. For the others, any heartbeat will do. */
+static bool is_late(const struct quorum *q, const struct engine_status *status)
+{
+    bool is_connected = q->pair.beacons.view.gateway.connected_ms != 0;
+    return is_sole_voter(q) ||
+           now_mono_ms() - (is_connected ? status->proven_ms : status->contact_ms) >
+               pair_gateway_late_ms(q);
+}
+
+/* Both controllers have to measure gaps and silence alike, also if their files differ. */
+static int64_t x_of(const struct quorum *q)
+{
+    const struct core *core = quorum_newest(q)->core;
+    int64_t longest_ms = core == NULL ? 0 : core_longest_fresh_ms(core);
+    return longest_ms > q->fresh_ms ? longest_ms : q->fresh_ms;
+}
+
+int64_t pair_beacons_own_until_ms(const struct quorum *q)
+{
+    return beacon_owns_until_ms(&q->pair.beacons.view, x_of(q));
+}
+
+static struct beacon own_beacon(const struct quorum *q)
+{
+    struct engine_status status;
+    struct beacon own = {(uint32_t)engine_members(q->engine)->cluster, q->controller,
+                         takeover_weight(q), BEACON_WAITING};
+    engine_status(q->engine, &status);
+    if (q->is_leading && !is_late(q, &status))
+        own.rank = BEACON_QUORUM;
+    else if (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status))
+        own.rank = BEACON_UNABLE;
+    else if (is_sole_voter(q))
+        own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
+    return own;
+}
+
+/* ---------------------------------------------------------------- the addresses */
+
+struct vip_list {
+    struct vip *vips[PROBED_VIPS_MAX];
+    size_t count, data_count; /* Those of services with data come first. */
+    bool is_cut;
+};
+
+static void add_vips(const struct core *core, bool with_data, struct vip_list *list)
+{
+    for (int32_t i = 0; i < core_vip_count(core); i++) {
+        struct vip *vip = core_vip(core, i);
+        if (lease_is_marker(vip->interface) ||
+            (vip->service != NONE && service_has_data(core, vip->service)) != with_data)
+            continue;
+        list->is_cut |= list->count == PROBED_VIPS_MAX;
+        if (!list->is_cut)
+            list->vips[list->count++] = vip;
+    }
+}
+
+static struct vip_list list_vips(const struct core *core)
+{
+    struct vip_list list = {.count = 0};
+    if (core == NULL)
+        return list;
+    add_vips(core, true, &list);
+    list.data_count = list.count;
+    add_vips(core, false, &list);
+    return list;
+}
+
+static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    const struct core *core = quorum_newest(q)->core;
+    const Ephor__ClusterMember *self = roster_find(engine_members(q->engine), q->controller);
+    const struct vip_list list = list_vips(core);
+    if (core == NULL || self == NULL || probed->n_vips != list.count || !probed->gateway_answers)
+        return VACANCY_UNASKED;
+    int32_t own = pair_find_node(core, self);
+    bool is_doubted = list.is_cut, is_astray = false;
+    for (size_t i = 0; i < list.count; i++) {
+        int32_t holder = list.vips[i]->holder;
+        bool is_here = probed->vips[i] == EPHOR__VIP_ANSWER__VIP_HERE;
+        bool answers = is_here || probed->vips[i] == EPHOR__VIP_ANSWER__VIP_ELSEWHERE;
+        bool is_as_logged = own != NONE && holder != NONE && is_here == (holder == own);
+        is_doubted |= is_here ? !is_as_logged : probed->vips[i] != EPHOR__VIP_ANSWER__VIP_SILENT;
+        is_astray |= i < list.data_count && answers && !is_as_logged;
+    }
+    q->pair.beacons.is_data_astray = is_astray;
+    return is_doubted ? VACANCY_DOUBTED : VACANCY_SEEN;
+}
+
+static bool is_search_due(const struct pair_beacons *b, int64_t now_ms)
+{
+    return !b->view.is_vacant && b->view.since_ms != 0 &&
+           (now_ms - b->unsettled_ms < SEARCH_MS || now_ms - b->searched_ms >= SEARCH_AGAIN_MS);
+}
+
+/* ---------------------------------------------------------------- probes */
+
+static void send_probe(struct quorum *q)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    Ephor__LinkProbe probe = EPHOR__LINK_PROBE__INIT;
+    const struct beacon own = own_beacon(q);
+    uint8_t bytes[BEACON_SIZE];
+    char *vips[PROBED_VIPS_MAX];
+    beacon_write(&own, bytes);
+    probe.beacon = (ProtobufCBinaryData){.data = bytes, .len = sizeof(bytes)};
+    probe.vips = vips;
+    if (is_search_due(b, now_mono_ms())) {
+        const struct vip_list list = list_vips(quorum_newest(q)->core);
+        for (; probe.n_vips < list.count; probe.n_vips++)
+            vips[probe.n_vips] = list.vips[probe.n_vips]->address;
+        b->searched_ms = now_mono_ms();
+    }
+    b->is_called = false;
+    pair_gateway_send(q, &probe);
+}
+
+void pair_beacons_work(struct quorum *q)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    /* A sole voter that is given beacons has served without a rival so far. */
+    if (pair_gateway_has_contact(q, &status) && !(pair_beacons_are_used(q) && is_sole_voter(q)))
+        beacon_note_contact(&b->view, status.proven_ms, x_of(q));
+    b->is_data_astray &= !b->view.is_vacant;
+    if (!pair_beacons_are_used(q))
+        return;
+    bool is_alone = is_late(q, &status) && (is_sole_voter(q) || is_able(q, &status));
+    if (is_alone || !roster_is_pair_for(engine_members(q->engine), q->controller))
+        b->unanswered = 0;
+    if (is_alone || pair_gateway_is_test_due(q) || b->is_called ||
+        (q->is_leading && !b->view.is_vacant))
+        send_probe(q);
+}
+
+bool pair_beacons_are_lost(const struct quorum *q)
+{
+    return pair_beacons_are_used(q) && q->pair.beacons.unanswered > UNANSWERED_MAX;
+}
+
+static void on_beacon(struct quorum *q, const struct beacon *other)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    const struct beacon own = own_beacon(q);
+    bool could_extend = b->view.outranked_ms == 0;
+    if (other->cluster != own.cluster || other->controller == own.controller)
+        return;
+    b->unanswered = 0;
+    b->is_called |= own.rank == BEACON_QUORUM && other->rank != BEACON_QUORUM;
+    if (other->rank == BEACON_OWNER)
+        b->rival_ms = b->unsettled_ms = now_mono_ms();
+    beacon_note_received(&b->view, &own, other, now_mono_ms(), x_of(q));
+    if (could_extend && b->view.outranked_ms != 0 && is_sole_voter(q))
+        log_warning("pair", "%s went on without this controller, and serves until the two meet",
+                    cluster_name_of(q, other->controller));
+}
+
+void pair_beacons_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    struct beacon beacon;
+    if (!beacon_read(probed->beacon.data, probed->beacon.len, &beacon))
+        return;
+    if (probed->asked_ms == 0) {
+        on_beacon(q, &beacon);
+        return;
+    }
+    const struct beacon_probe probe = {probed->asked_ms, probed->ended_ms, beacon.rank,
+                                       probed->gateway_answers, judge_vips(q, probed)};
+    bool had_gap = probe.ended_ms - b->view.answered_ms > gateway_gap_max_ms(x_of(q));
+    beacon_note_probe(&b->view, &probe, x_of(q));
+    if (probe.gateway_answers && (had_gap || b->view.since_ms == probe.asked_ms))
+        b->unsettled_ms = probe.ended_ms;
+    if (probe.gateway_answers && probe.asked_ms - b->tested_ms >= PROBE_TEST_MS / 2) {
+        b->tested_ms = probe.asked_ms;
+        b->unanswered++;
+    }
+    if (gateway_lacks_one_probe(&b->view.gateway, now_mono_ms(), x_of(q)))
+        send_probe(q);
+}
+
+/* ---------------------------------------------------------------- what follows */
+
+/* The lines of a stale log would take its address from a database that serves. */
+void pair_beacons_take_over(struct quorum *q)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    gateway_note_heard(&b->view.gateway, status.heard_ms);
+    enum beacon_takeover verdict = beacon_judge_takeover(&b->view, now_mono_ms(), x_of(q));
+    if (verdict == BEACON_WAIT || q->is_leading || is_sole_voter(q) || !is_able(q, &status) ||
+        q->stop.has_begun || q->catch_up.is_running || quorum_newest(q)->core == NULL)
+        return;
+    if (verdict == BEACON_TAKE_OVER &&
+        roster_is_pair_for(engine_members(q->engine), q->controller) &&
+        takeover_begin(q, TAKEOVER_BY_GATEWAY,
+                       "the gateway answers, and the other controller does not")) {
+        engine_status(q->engine, &status);
+        q->pair.unrivalled_term = status.term;
+    } else if (!b->is_data_astray) {
+        takeover_begin(q, TAKEOVER_AS_STAND_IN,
+                       "the gateway answers, and the other controller has not been heard");
+    }
+}
+
+static bool is_recent(const struct quorum *q, int64_t ms)
+{
+    return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
+}
+
+void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead)
+{
+    const struct pair_beacons *b = &q->pair.beacons;
+    if (!pair_beacons_are_used(q) || !lead->leading)
+        return;
+    int64_t until_ms = pair_beacons_own_until_ms(q);
+    lead->probes |= !b->view.is_vacant && (lead->keeping || b->view.doubted_ms != 0);
+    lead->announces = is_recent(q, b->rival_ms);
+    if (cluster_is_alone(q)) /* Any limit makes the actor report the epochs of the nodes. */
+        lead->acquire_until_ms = INT64_MAX;
+    if (!is_sole_voter(q)) /* The quorum or pair_extend_until_ms limits its lines. */
+        return;
+    lead->acquire_until_ms = until_ms > 0 ? until_ms : 1;
+    if (until_ms < lead->fresh_until_ms)
+        lead->fresh_until_ms = until_ms;
+    if (beacon_lets_sole_voter_extend(&b->view))
+        return;
+    lead->extend_until_ms = lead->short_until_ms = 0;
+    /* A controller without a disk leaves its addresses for the stand-in to extend. */
+    lead->withdraws = b->view.outranked_ms != 0 && q->is_storage_ok;
+}
+
+/* The other history may also be that of a controller that was removed from this one. */
+void pair_beacons_outbid(struct quorum *q, uint64_t epoch)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    int64_t now_ms = now_mono_ms();
+    if (epoch < q->term || epoch > EPOCH_MAX || !q->is_leading || !pair_beacons_are_used(q) ||
+        !cluster_is_alone(q) || b->is_data_astray || now_ms >= pair_beacons_own_until_ms(q) ||
+        now_ms - b->outbid_ms < OUTBID_AGAIN_MS)
+        return;
+    b->outbid_ms = now_ms;
+    engine_stand(q->engine, epoch);
+}
