@@ -9,6 +9,7 @@ libconsensus_a_SOURCES = \
 	orchestrator/consensus/engine_setup.c orchestrator/consensus/engine_setup.h \
 	orchestrator/consensus/engine_switch.c orchestrator/consensus/engine_switch.h \
 	orchestrator/consensus/reads.c orchestrator/consensus/reads.h \
+	orchestrator/consensus/lineage.c orchestrator/consensus/lineage.h \
 	orchestrator/consensus/roster.c orchestrator/consensus/roster.h \
 	orchestrator/consensus/external/agreed_log.c orchestrator/consensus/external/agreed_log.h \
 	orchestrator/consensus/external/backend.h \

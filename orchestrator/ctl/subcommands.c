@@ -164,11 +164,12 @@ static const struct subcommand subcommands[] = {
      run_config},
     {"cluster", "cluster VERB [ARGUMENT]...",
      "manage the controllers: status, init, add, join, promote, remove, transfer, renew,\n"
-     "          trust, engine, takeover, tie-breaker, log, backup, restore, recover",
+     "          trust, engine, takeover, tie-breaker, clear-dropped, log, backup,\n"
+     "          restore, recover",
      1, 3,
      TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
            HAS(STRICT), HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA),
-           HAS(DROP_OLD), HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH), HAS(ENSURE)),
+           HAS(DROP_OLD), HAS(ACCEPT_LOSS), HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH), HAS(ENSURE)),
      run_verb},
     {"disk", "disk VERB [ARGUMENT]...", "manage shared quorum disks: format, show, free, replace",
      1, 5, TAKES(HAS(YES)), run_verb},

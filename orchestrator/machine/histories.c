@@ -52,9 +52,12 @@ static void record_dropped(struct machine *machine, const Ephor__Fact *fact,
                            struct effects *effects)
 {
     Ephor__DroppedHistory dropped = *fact->history_change->dropped;
-    if (histories_contain(machine->dropped, dropped.id) || dropped.stake > STAKE_PROMOTED ||
-        dropped.n_decisions > DROPPED_DECISIONS_MAX)
+    if (histories_contain(machine->dropped, dropped.id))
         return;
+    if (dropped.stake > STAKE_PROMOTED)
+        dropped.stake = STAKE_PROMOTED;
+    if (dropped.n_decisions > DROPPED_DECISIONS_MAX)
+        dropped.n_decisions = DROPPED_DECISIONS_MAX;
     bool is_replaced = machine->core->parting.stake == STAKE_PROMOTED;
     dropped.wall_ms = fact->wall_ms;
     dropped.is_cleared =

@@ -88,6 +88,7 @@ int raft_message_pack(const struct raft_message *m, const struct raft_cargo *car
     Ephor__LogEntry **entries = NULL;
     fill(m, &packed);
     packed.alone_wall_ms = cargo == NULL ? 0 : cargo->alone_wall_ms;
+    packed.lineage = cargo == NULL ? NULL : (Ephor__Lineage *)(uintptr_t)cargo->lineage;
     if (m->type == RAFT_APPEND && m->count > 0) {
         entries = calloc(m->count, sizeof(entries[0]));
         if (entries == NULL)

@@ -23,7 +23,8 @@ struct raft_cargo {
     const Ephor__LogEntry *entries;      /* message.count of them */
     const Ephor__Membership *membership; /* of the snapshot */
     const void *chunk;                   /* message.size bytes */
-    int64_t alone_wall_ms;               /* see RaftMessage */
+    int64_t alone_wall_ms;               /* see RaftMessage for these two */
+    const Ephor__Lineage *lineage;
 };
 
 /* Append the packed message to `out`. */

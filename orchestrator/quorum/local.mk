@@ -45,6 +45,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair.h \
 	orchestrator/quorum/pair/pair_fence.c \
 	orchestrator/quorum/pair/pair_gateway.c \
+	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c \
+	orchestrator/quorum/pair/dropped_file.c orchestrator/quorum/pair/dropped_file.h \
 	orchestrator/quorum/pair/takeover.c \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/peers/message_permissions.h \
 	orchestrator/quorum/peers/passive.c orchestrator/quorum/peers/passive.h \

@@ -358,6 +358,8 @@ static bool may_forward(const Ephor__Fact *fact, uint32_t from)
            fact->body_case != EPHOR__FACT__BODY_ROLL_STEP &&
            (fact->body_case != EPHOR__FACT__BODY_PRESENCE ||
             (fact->presence->there && fact->presence->rules != 0)) &&
+           (fact->body_case != EPHOR__FACT__BODY_HISTORY_CHANGE ||
+            fact->history_change->body_case != EPHOR__HISTORY_CHANGE__BODY_PARTING) &&
            fact->body_case != EPHOR__FACT__BODY__NOT_SET;
 }
 

@@ -153,15 +153,19 @@ void election_stand(struct raft *raft, struct raft_update *update, uint64_t abov
 }
 
 /* Each of two voters has every committed entry, so none is lost. The other voter accepts this log
- * as that of any later leader, unless it has gone alone too; the driver has to detect that. */
+ * as that of any later leader, unless it has committed entries alone; the driver has to detect
+ * that. */
 enum raft_result election_go_alone(struct raft *raft, struct raft_update *update,
-                                   const struct raft_membership *m, uint32_t size)
+                                   const struct raft_membership *m, uint32_t size,
+                                   bool may_be_stale)
 {
     bool is_only_voter =
         membership_quorum(m) == 1 && membership_votes(m, membership_find(m, raft->params.id));
-    if (raft->role == RAFT_LEADER || !may_campaign(raft) || log_terms_is_full(raft, 2) ||
-        has_missed_takeover(raft) || !is_only_voter ||
-        membership_voters(&raft->config.membership) != 2)
+    uint32_t voters = membership_voters(&raft->config.membership);
+    bool is_one_of_two = voters == (membership_has_vote(raft) ? 2 : 1);
+    bool is_up_to_date = membership_has_vote(raft) && !has_missed_takeover(raft);
+    if (raft->role == RAFT_LEADER || raft->lost_index != 0 || log_terms_is_full(raft, 2) ||
+        !is_only_voter || !is_one_of_two || !(is_up_to_date || may_be_stale))
         return RAFT_CHANGE_INVALID;
     raft->term += RAFT_ALONE_TERMS;
     log_terms_append(raft, raft->term + 1, size, RAFT_ENTRY_CONFIG);

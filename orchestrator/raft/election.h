@@ -14,7 +14,8 @@ void election_on_timeout_now(struct raft *raft, struct raft_update *update,
 /* RAFT_STAND and RAFT_GO_ALONE, for clusters of two voters. */
 void election_stand(struct raft *raft, struct raft_update *update, uint64_t above);
 enum raft_result election_go_alone(struct raft *raft, struct raft_update *update,
-                                   const struct raft_membership *m, uint32_t size);
+                                   const struct raft_membership *m, uint32_t size,
+                                   bool may_be_stale);
 
 void election_on_prevote(struct raft *raft, struct raft_update *update,
                          const struct raft_message *m);

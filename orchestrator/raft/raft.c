@@ -141,8 +141,11 @@ static bool catch_up(struct raft *raft, struct raft_update *update, const struct
         return false;
     if (is_from_leader(m) && m->term == raft->received_term) /* a new leader was not late */
         election_note_gap(raft, raft->now_ms - raft->received_ms);
-    if (m->term > raft->term && !is_question)
+    if (m->term > raft->term && !is_question) {
         election_follow(raft, update, m->term, 0);
+        if (membership_has_vote(raft) && membership_quorum(&raft->config.membership) == 1)
+            raft->deadline_ms = raft->now_ms; /* The only voter has no leader to wait for. */
+    }
     if (is_from_leader(m) && m->term == raft->term) {
         PRE(raft->role != RAFT_LEADER); /* Election Safety: two leaders of one term */
         election_follow(raft, update, m->term, m->from);
@@ -283,8 +286,8 @@ static void dispatch(struct raft *raft, struct raft_update *update, const struct
         election_stand(raft, update, event->stand_above);
         return;
     case RAFT_GO_ALONE:
-        update->result =
-            election_go_alone(raft, update, event->change.membership, event->change.size);
+        update->result = election_go_alone(raft, update, event->change.membership,
+                                           event->change.size, event->change.may_be_stale);
         return;
     }
 }

@@ -202,7 +202,9 @@ static Ephor__LogEntry *pack_entries(const struct raft_engine *engine, const str
 
 static int pack(struct raft_engine *engine, const struct raft_message *m)
 {
-    struct raft_cargo cargo = {.alone_wall_ms = drive_alone_wall_ms(engine)};
+    Ephor__Lineage lineage;
+    struct claim claim = drive_claim(engine, &lineage);
+    struct raft_cargo cargo = {.alone_wall_ms = claim.alone_wall_ms, .lineage = claim.lineage};
     struct stored_snapshot stored = {0};
     Ephor__LogEntry *entries = NULL;
     struct errbuf e;

@@ -26,6 +26,13 @@ void engine_stand(struct engine *engine, uint64_t above)
     turn_end_start(raft->proposals_due);
 }
 
+void engine_set_weight(struct engine *engine, uint32_t weight)
+{
+    struct raft_engine *raft = find_raft(engine);
+    if (raft != NULL)
+        raft->rivalry.weight = weight;
+}
+
 void engine_yield(struct engine *engine, bool yields)
 {
     struct raft_engine *raft = find_raft(engine);
@@ -69,7 +76,8 @@ bool engine_go_alone(struct engine *engine, const Ephor__Membership *members, en
         return false;
     proposal_push(&raft->waiting, make_change(members, cb, data));
     struct raft_event event = {.type = RAFT_GO_ALONE,
-                               .change = {&membership, (uint32_t)raft->waiting.head->entry->size}};
+                               .change = {&membership, (uint32_t)raft->waiting.head->entry->size,
+                                          lineage_is_stale(members)}};
     if (drive_step(raft, &event) != RAFT_OK) {
         proposal_free(proposal_pop(&raft->waiting));
         return false;

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/buf.h"
 #include "orchestrator/consensus/engine.h"
+#include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/raft/log_cache.h"
 #include "orchestrator/consensus/reads.h"
 #include "orchestrator/consensus/roster.h"
@@ -77,7 +78,7 @@ struct raft_engine {
     int64_t nonsense_ms; /* when a line about some was logged last */
     bool members_changed;
     bool is_calling_back;
-    uint64_t rival_term; /* see engine_status */
+    struct rivalry rivalry;
 
     struct proposal_queue waiting;  /* for their turn */
     struct proposal_queue inflight; /* in the log, not yet handed on */
@@ -137,10 +138,14 @@ static inline bool drive_is_witness(const struct raft_engine *engine)
     return self != NULL && self->wanted == EPHOR__MEMBER_KIND__WITNESS; /* from its first day on */
 }
 
-/* When this controller took over without the other voter; 0: it is not alone for that reason. */
-static inline int64_t drive_alone_wall_ms(const struct raft_engine *engine)
+static inline struct claim drive_claim(const struct raft_engine *engine, Ephor__Lineage *room)
 {
-    return drive_is_alone(engine) ? engine->roster.now->alone_wall_ms : 0;
+    const struct own_log log = {.controller = engine->controller,
+                                .members = engine->roster.now,
+                                .last_term =
+                                    raft_term_of(engine->raft, raft_last_index(engine->raft)),
+                                .is_incomplete = raft_lost_index(engine->raft) != 0};
+    return lineage_claim(&engine->rivalry, &log, room);
 }
 
 /* Do the others who answer this leader have a majority without it? */

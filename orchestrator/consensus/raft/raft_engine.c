@@ -238,17 +238,16 @@ static void report_nonsense(struct raft_engine *engine, uint32_t from, const cha
     log_warning("peer", "controller %u sent an invalid message: %s", from, text);
 }
 
-/* If both voters of a pair have gone alone, their logs have committed different entries, which the
- * core cannot merge. The later takeover wins, and the lower id if they were simultaneous. */
+/* The core cannot merge logs that have committed different entries. */
 static bool meets_rival(struct raft_engine *engine, const struct raft_mail *mail)
 {
-    int64_t own_ms = drive_alone_wall_ms(engine), other_ms = mail->packed->alone_wall_ms;
-    if (own_ms == 0 || other_ms == 0)
-        return false;
-    bool loses = other_ms != own_ms ? other_ms > own_ms : mail->message.from < engine->controller;
-    if (loses && (mail->message.type == RAFT_APPEND || mail->message.type == RAFT_SNAPSHOT))
-        engine->rival_term = mail->message.term;
-    return true;
+    const struct raft_message *m = &mail->message;
+    Ephor__Lineage lineage;
+    const struct claim own = drive_claim(engine, &lineage);
+    const struct claim other = {m->from, mail->packed->alone_wall_ms, mail->packed->lineage};
+    bool is_from_leader = m->type == RAFT_APPEND || m->type == RAFT_SNAPSHOT;
+    return lineage_meet(&engine->rivalry, &own, &other, is_from_leader ? m->term : 0,
+                        now_mono_ms());
 }
 
 static void raft_engine_receive(void *self, uint32_t from, const void *bytes, size_t size)

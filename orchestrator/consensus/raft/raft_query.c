@@ -62,13 +62,15 @@ void raft_engine_status(const void *self, struct engine_status *status)
     const struct raft_engine *engine = self;
     int64_t contact_ms = raft_contact_ms(engine->raft, now_mono_ms());
     int64_t proven_ms = raft_proven_ms(engine->raft, now_mono_ms());
+    uint32_t rival_weight = lineage_rival_weight(&engine->rivalry, now_mono_ms());
     *status = (struct engine_status){.term = raft_term(engine->raft),
                                      .has_own_vote = raft_has_own_vote(engine->raft),
                                      .own_term = raft_own_term(engine->raft),
                                      .contact_ms = contact_ms > 0 ? contact_ms : 0,
                                      .proven_ms = proven_ms > 0 ? proven_ms : 0,
                                      .heard_ms = raft_heard_ms(engine->raft),
-                                     .rival_term = engine->rival_term,
+                                     .rival_term = engine->rivalry.rival_term,
+                                     .rival_weight = rival_weight,
                                      .commit_index = raft_engine_commit_index(engine),
                                      .applied_index = engine->applied,
                                      .first_index = raft_first_index(engine->raft),

@@ -99,9 +99,10 @@ int store_repair(const char *dir, uint32_t controller, struct errbuf *said, stru
 
 /* Of a closed store whose history has lost against that of another controller: drop the log and the
  * snapshot, as after damage, until an entry of `rival_term` has come. The journal keeps its rows
- * from `fork_index` on, marked and moved to the entry before. log.db.abandoned is a copy. */
+ * from `fork_index` on, marked and moved to the entry before. The file is first copied to the new
+ * path `copy`, unless that is "". */
 int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
-                  struct errbuf *e);
+                  const char *copy, struct errbuf *e);
 
 /* As of the last successful write. */
 const struct store_state *store_state(const struct store *store);

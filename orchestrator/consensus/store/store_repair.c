@@ -7,6 +7,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/store/store_file.h"
 #include "orchestrator/consensus/store/store_verify.h"
+#include "orchestrator/raft/raft.h"
 
 #include <inttypes.h>
 #include <sqlite3.h>
@@ -79,17 +80,28 @@ static int read_last(struct repair *repair, struct errbuf *e)
     return err;
 }
 
+static int copy_to(const struct repair *repair, const char *path, struct errbuf *e)
+{
+    if (access(path, F_OK) == 0)
+        return err_set(e, ERR_INVALID, "%s exists already", path);
+    char *sql = sqlite3_mprintf("VACUUM INTO %Q", path);
+    int rc = sql == NULL ? SQLITE_NOMEM : sqlite3_exec(repair->db, sql, NULL, NULL, NULL);
+    sqlite3_free(sql);
+    if (rc == SQLITE_OK)
+        return ERR_OK;
+    unlink(path);
+    return err_set(e, ERR_IO, "the log could not be copied to %s: %s", path,
+                   sqlite3_errmsg(repair->db));
+}
+
 static void keep_copy(const struct repair *repair, const char *dir, const char *name)
 {
     char copy[PATH_MAX];
     struct errbuf e;
     if (store_file_path(copy, dir, name, &e) != ERR_OK || access(copy, F_OK) == 0)
         return; /* the first one tells most */
-    char *sql = sqlite3_mprintf("VACUUM INTO %Q", copy);
-    if (sql == NULL || sqlite3_exec(repair->db, sql, NULL, NULL, NULL) != SQLITE_OK)
-        log_warning("storage", "the log could not be copied to %s: %s", copy,
-                    sqlite3_errmsg(repair->db));
-    sqlite3_free(sql);
+    if (copy_to(repair, copy, &e) != ERR_OK)
+        log_warning("storage", "%s", e.text);
 }
 
 /* The last entry that was ever acknowledged, also before other damage that is not repaired yet. */
@@ -197,12 +209,13 @@ static int move_rows(const struct repair *repair, uint64_t fork_index, struct er
 }
 
 /* The new term is above both, so that the winner has to be elected again, and the nodes that have
- * obeyed this controller obey the winner. */
+ * obeyed this controller obey the winner. The distance makes them forget the numbers of its orders.
+ */
 static int drop_history(struct repair *repair, uint64_t rival_term, struct errbuf *e)
 {
     struct store_state *state = &repair->state;
     char sql[640];
-    state->term = 1 + (state->term > rival_term ? state->term : rival_term);
+    state->term = RAFT_ALONE_TERMS + (state->term > rival_term ? state->term : rival_term);
     state->voted_for = 0;
     state->lost_index = 1;
     state->lost_term = rival_term;
@@ -218,10 +231,9 @@ static int drop_history(struct repair *repair, uint64_t rival_term, struct errbu
 }
 
 int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
-                  struct errbuf *e)
+                  const char *copy, struct errbuf *e)
 {
     struct repair repair = {0};
-    char copy[PATH_MAX];
     int lock = -1;
     int err = store_file_path(repair.path, dir, "log.db", e);
     if (err == ERR_OK)
@@ -230,13 +242,10 @@ int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uin
         err = store_file_open(dir, controller, false, &repair.db, e);
     if (err == ERR_OK)
         err = store_verify_the_hard_state(repair.db, repair.path, &repair.state, e);
+    if (err == ERR_OK && copy[0] != '\0')
+        err = copy_to(&repair, copy, e);
     if (err == ERR_OK)
-        err = store_file_path(copy, dir, "log.db.abandoned", e);
-    if (err == ERR_OK) {
-        unlink(copy);
-        keep_copy(&repair, dir, "log.db.abandoned");
         err = execute(&repair, "BEGIN IMMEDIATE", e);
-    }
     if (err == ERR_OK)
         err = move_rows(&repair, fork_index, e);
     if (err == ERR_OK)

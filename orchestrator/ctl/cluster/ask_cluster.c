@@ -52,9 +52,18 @@ int ask_cluster_takeover(const struct ctl *ctl)
         puts("This controller will go on without the other one, which rejoins by itself later.\n"
              "Make sure that the other machine is off or disconnected from all clients:\n"
              "otherwise both machines will answer for the addresses.");
+    if (!ctl->is_json && ctl->accepts_loss)
+        puts("Services with data will go on from what this controller knows. Clients will miss\n"
+             "all writes that only the other machine has.");
     if (!ask_yes(ctl, "Take over?"))
         return CTL_FAILED;
-    return post(ctl, HANDLER_CLUSTER_TAKEOVER, NULL);
+    return ctl_request(ctl, HANDLER_CLUSTER_TAKEOVER,
+                       ctl->accepts_loss ? json_pack("{s:b}", "accept_loss", 1) : json_object());
+}
+
+int ask_cluster_clear_dropped(const struct ctl *ctl)
+{
+    return post(ctl, HANDLER_CLUSTER_CLEAR_DROPPED, NULL);
 }
 
 int ask_cluster_tie_breaker(const struct ctl *ctl)

@@ -151,6 +151,24 @@ static void print_tie_breaker(const json_t *cluster)
     puts(".");
 }
 
+static void print_dropped(const json_t *cluster)
+{
+    const json_t *all = json_object_get(cluster, "dropped");
+    FOR_EACH_JSON (dropped, all) {
+        out_line("%s has dropped what it had decided alone; its old log is %s:",
+                 json_text(dropped, "controller"), json_text(dropped, "file"));
+        if (json_flag(dropped, "served_data"))
+            puts("  clients may have written to its services with data");
+        if (json_number(dropped, "omitted") > 0)
+            printf("  %lld earlier decisions, which are in its journal\n",
+                   json_number(dropped, "omitted"));
+        FOR_EACH_JSON (decision, json_object_get(dropped, "decisions"))
+            out_line("  %s", json_is_string(decision) ? json_string_value(decision) : "");
+    }
+    if (json_array_size(all) > 0)
+        puts("Repeat what you still need, then run 'ephorctl cluster clear-dropped'.");
+}
+
 static void print_cluster(const struct ctl *ctl, const json_t *cluster)
 {
     const json_t *log = json_object_get(cluster, "log");
@@ -186,6 +204,7 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
         print_tolerance(cluster);
     print_pair(cluster);
     print_tie_breaker(cluster);
+    print_dropped(cluster);
     print_observers(ctl, cluster);
 }
 

@@ -87,7 +87,9 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
             json_find(json_object_get(status, "services"), "name", move->service);
         const char *phase = json_text(service, "phase"), *active = json_text(service, "active");
         bool is_over = service == NULL || strcmp(phase, "steady") == 0;
-        bool has_moved = is_over && active[0] != '\0' && strcmp(active, move->before) != 0;
+        bool is_chosen = move->to != NULL && strcmp(active, move->to) == 0; /* See rule 47. */
+        bool has_moved =
+            is_over && active[0] != '\0' && (strcmp(active, move->before) != 0 || is_chosen);
         if (!ctl->is_json && !is_over && strcmp(phase, last) != 0)
             printf("%s\n", phase);
         text_copy(last, sizeof(last), phase);

@@ -131,6 +131,7 @@ static void propose(struct quorum *q, Ephor__Membership *members, struct change 
     *change = how;
     change->quorum = q;
     q->change_is_pending = true;
+    takeover_stamp(q, members, EPHOR__ORIGIN__ORIGIN_AGREED);
     engine_change(q->engine, members, on_changed, change);
     ephor__membership__free_unpacked(members, NULL);
 }
@@ -475,7 +476,8 @@ static void change_members(struct quorum *q, uint32_t from, const Ephor__Cluster
 
 void cluster_on_request(struct quorum *q, uint32_t from, const Ephor__ClusterRequest *r)
 {
-    if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER) {
+    if (r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER ||
+        r->verb == EPHOR__CLUSTER_VERB__CLUSTER_CLEAR_DROPPED) {
         if (from == 0)
             takeover_on_request(q, r);
     } else if (q->is_leading && r->verb == EPHOR__CLUSTER_VERB__CLUSTER_TRANSFER) {

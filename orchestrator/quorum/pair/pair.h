@@ -3,7 +3,9 @@
  *   pair_gateway.c   The probes of the gateway as the tie-breaker, which gateway_rule.h judges.
  *   pair_beacons.c   The same if it is not strict; beacon_rule.h judges those.
  *   pair_fence.c     Fence devices as the tie-breaker.
- *   takeover.c       One controller goes on alone, and what happens if both did.
+ *   takeover.c       One controller goes on alone.
+ *   history_facts.c  The log learns of that, and of the return of the other one.
+ *   abandon.c        If both went on alone, one gives up its history.
  * All of it applies only while the members are marked as a pair for this controller; see votes.h.
  */
 #ifndef QUORUM_PAIR_PAIR_H
@@ -26,6 +28,12 @@ struct pair_fence {
     uint64_t order;          /* of the power-off that is under way; 0: none is */
     char proof[TEXT_SIZE];   /* how a device has confirmed it, until the node is back; "": none */
     char failure[TEXT_SIZE]; /* of the last attempt */
+};
+
+struct history_request { /* An operator accepts a loss, or clears the dropped histories. */
+    bool is_open, is_proposed, clears;
+    uint64_t sequence;
+    char author[TEXT_SIZE];
 };
 
 struct pair {
@@ -51,8 +59,13 @@ struct pair {
     char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
     char warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
 
-    uint64_t unrivalled_term;        /* of a takeover by the tie-breaker */
-    uint64_t rival_term, fork_index; /* of a history that is to be abandoned; 0: there is none */
+    uint64_t unrivalled_term;         /* of a takeover by the tie-breaker */
+    uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */
+    Ephor__DroppedHistory *abandoned; /* the report of that history */
+    Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
+    uint32_t partings_pending;
+    bool is_return_proposed;
+    struct history_request request;
     char state_dir[PATH_MAX];
 };
 
@@ -98,11 +111,43 @@ enum takeover_cause {
 /* Goes on alone. Returns false if the log does not allow that now. */
 bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why);
 
-/* Of two sole voters, the history with the greater weight wins, and then the lower id. */
-uint32_t takeover_weight(const struct quorum *q);
+/* Returns why a person cannot take over here, or NULL. */
+const char *takeover_find_obstacle(const struct quorum *q);
+
+/* Would a takeover by a person hold the services with data? */
+bool takeover_may_be_stale(const struct quorum *q);
+
+/* Begins a generation in members that are about to be proposed, if their voters are new. */
+void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin origin);
 
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);
-void takeover_work(struct quorum *q);  /* at each beat, and after each probe */
-void takeover_close(struct quorum *q); /* after the engine */
+void takeover_work(struct quorum *q); /* at each beat, and after each probe */
+
+/* ---- history_facts.c */
+int history_facts_open(struct quorum *q, struct errbuf *e); /* after the engine */
+void history_facts_work(struct quorum *q);                  /* at each beat, and after each entry */
+
+/* In a new term, this has to come before any other proposal. */
+void history_facts_part(struct quorum *q, bool is_new_term);
+
+/* Has the core yet to learn that this controller leads alone? Data is held until then. */
+bool history_facts_are_pending(const struct quorum *q);
+
+/* ---- abandon.c */
+enum { /* A weight is one of the first four, plus what the history has at stake. */
+       WEIGHT_LEARNER = 1,
+       WEIGHT_VOTER,
+       WEIGHT_SOLE_VOTER,
+       WEIGHT_STAND_IN,
+       WEIGHT_CHANGES = 8,
+       WEIGHT_STAKE = 16, /* times enum stake */
+       WEIGHT_SHARED = 128,
+};
+
+/* Of two histories, the one with the greater weight wins, and then the lower id. */
+uint32_t takeover_weight(const struct quorum *q);
+
+void abandon_work(struct quorum *q);  /* at each beat */
+void abandon_close(struct quorum *q); /* after the engine */
 
 #endif

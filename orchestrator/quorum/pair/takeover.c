@@ -1,22 +1,24 @@
 /* One controller of a pair goes on alone, because a person or the tie-breaker says that the other
  * machine is off. The other one stays a member without a vote, and gets its vote back like any
- * learner. If both have gone alone, the loser abandons its log and receives the winner's. */
+ * learner. */
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/consensus/store/store.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
-#include "orchestrator/quorum/members/saved_controllers.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
+#include <xxhash.h>
 
 struct takeover {
     struct quorum *quorum;
+    Ephor__Origin origin;
+    bool accepts_loss;
     bool is_asked; /* The status process waits for the answer. */
     uint64_t sequence;
     char text[LINE_SIZE];
@@ -26,7 +28,10 @@ static void on_alone(void *data, int err, uint64_t index)
 {
     struct takeover *takeover = data;
     (void)index;
-    if (takeover->is_asked)
+    /* An accepted loss is answered when that is in the log, too. */
+    if (takeover->accepts_loss && err != ERR_OK)
+        takeover->quorum->pair.request.is_open = false;
+    if (takeover->is_asked && (!takeover->accepts_loss || err != ERR_OK))
         cluster_answer(takeover->quorum, 0, takeover->sequence, err == ERR_OK,
                        err == ERR_OK
                            ? takeover->text
@@ -34,33 +39,60 @@ static void on_alone(void *data, int err, uint64_t index)
     free(takeover);
 }
 
-/* Returns the members without the vote of the other controller, for the caller to free. */
-static Ephor__Membership *make_members(const struct quorum *q, const char **other)
+/* Version 0.3 would change the voters without a new generation, and hold no data. */
+static bool has_rules(const struct quorum *q)
 {
-    Ephor__Membership *m = message_copy(engine_members(q->engine));
-    for (size_t i = 0; i < m->n_members; i++) {
-        if (m->members[i]->id == q->controller || m->members[i]->kind != EPHOR__MEMBER_KIND__VOTER)
-            continue;
-        m->members[i]->kind = EPHOR__MEMBER_KIND__LEARNER;
-        *other = m->members[i]->name;
-    }
-    m->is_pair = false;
-    m->marked_only = 0;
-    m->alone_wall_ms = now_wall_ms() > 0 ? now_wall_ms() : 1;
-    return m;
+    const struct core *core = quorum_newest(q)->core;
+    return engine_members(q->engine)->n_generations > 0 ||
+           (core != NULL && core->rules >= RULES_ALONE);
+}
+
+/* The run is random, and a storage that fails can bring the same place in the log back. */
+void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin origin)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    const uint64_t unique[] = {q->proposals.run, status.last_index, (uint64_t)now_mono_ms()};
+    if (has_rules(q))
+        lineage_continue(m, engine_members(q->engine), XXH3_64bits(unique, sizeof(unique)) | 1,
+                         origin);
+}
+
+/* A learner needs a partner that went on without it: one that is joining has never had a vote. */
+static bool is_one_of_two(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    return roster_partner(m, q->controller) != NULL && !cluster_is_alone(q) &&
+           (roster_voters(m) == 2 || m->alone_wall_ms != 0);
+}
+
+static bool has_data(const struct core *core)
+{
+    for (int32_t i = 0; core != NULL && i < core_service_count(core); i++)
+        if (service_has_data(core, i))
+            return true;
+    return core == NULL;
 }
 
 static bool go_alone(struct quorum *q, struct takeover how, const char *why)
 {
+    bool is_stale = how.origin == EPHOR__ORIGIN__ORIGIN_STALE;
+    if (!is_one_of_two(q) || q->pair.rival_term != 0 || (is_stale && !has_rules(q)))
+        return false;
     struct takeover *takeover = malloc(sizeof(*takeover));
-    const char *other = "";
-    Ephor__Membership *m = make_members(q, &other);
+    Ephor__Membership *m = message_copy(engine_members(q->engine));
     PRE(takeover != NULL);
     *takeover = how;
     takeover->quorum = q;
     text_format(takeover->text, sizeof(takeover->text),
-                "%s goes on alone; %s rejoins by itself when it is back", q->controller_name,
-                other);
+                "%s goes on alone; %s rejoins by itself when it is back%s", q->controller_name,
+                roster_partner(m, q->controller)->name,
+                is_stale && !how.accepts_loss && has_data(quorum_newest(q)->core)
+                    ? "; it may know of newer data, so services with data wait for it, or for "
+                      "'ephorctl cluster takeover --accept-loss'"
+                    : "");
+    roster_leave_alone(m, q->controller, now_wall_ms());
+    takeover_stamp(q, m, how.origin);
     bool has_begun = engine_go_alone(q->engine, m, on_alone, takeover);
     if (has_begun)
         log_warning("pair", "%s: %s", why, takeover->text);
@@ -70,44 +102,91 @@ static bool go_alone(struct quorum *q, struct takeover how, const char *why)
     return has_begun;
 }
 
-static const char *judge(const struct quorum *q)
+/* ---------------------------------------------------------------- by a person */
+
+/* A learner never campaigns, so it remembers a leader that is long gone. */
+static bool has_leader(const struct quorum *q, const struct engine_status *status)
 {
-    const Ephor__Membership *m = engine_members(q->engine);
+    bool is_learner = engine_members(q->engine)->alone_wall_ms != 0 && !cluster_is_alone(q);
+    return status->leader != 0 &&
+           !(is_learner && now_mono_ms() - status->contact_ms >= 2 * q->fresh_ms);
+}
+
+const char *takeover_find_obstacle(const struct quorum *q)
+{
     struct engine_status status;
     engine_status(q->engine, &status);
-    if (status.leader != 0)
+    if (has_leader(q, &status))
         return "the cluster has a leader, so there is nothing to take over; to move a service, "
                "use 'ephorctl failover'";
-    if (m->alone_wall_ms != 0 || status.lost_index != 0 ||
-        m->is_pair != roster_is_pair_for(m, q->controller))
-        return "this controller has not caught up with the other one yet, and lacks decisions; "
-               "start that one, or see 'ephorctl cluster recover'";
-    if (!m->is_pair)
+    if (status.lost_index == 0 && (status.external != NULL || !is_one_of_two(q)))
         return "only a controller of a pair can take over; if a majority is lost for good, see "
                "'ephorctl cluster recover'";
+    if (status.lost_index != 0 ||
+        (!has_rules(q) && !roster_is_pair_for(engine_members(q->engine), q->controller)))
+        return "this controller has not caught up with the other one yet, and lacks decisions; "
+               "start that one, or see 'ephorctl cluster recover'";
     return NULL;
+}
+
+/* The other one may have gone on alone while this one was off, had no vote, or lacked the gateway.
+ */
+bool takeover_may_be_stale(const struct quorum *q)
+{
+    return has_rules(q) && (!q->pair.fence.has_met ||
+                            !roster_is_pair_for(engine_members(q->engine), q->controller) ||
+                            pair_extend_until_ms(q, q->fresh_ms) <= now_mono_ms());
+}
+
+/* Raft refuses the first attempt if it has heard of a takeover that the log lacks. */
+static const char *take_over_by_hand(struct quorum *q, const Ephor__ClusterRequest *r,
+                                     bool accepts_loss)
+{
+    struct takeover how = {.origin = EPHOR__ORIGIN__ORIGIN_CONFIRMED,
+                           .accepts_loss = accepts_loss,
+                           .is_asked = true,
+                           .sequence = r->sequence};
+    const char *obstacle = takeover_find_obstacle(q);
+    char why[LINE_SIZE];
+    text_format(why, sizeof(why), "%s asks for a takeover", r->author);
+    if (obstacle != NULL || (!takeover_may_be_stale(q) && go_alone(q, how, why)))
+        return obstacle;
+    how.origin = EPHOR__ORIGIN__ORIGIN_STALE;
+    return go_alone(q, how, why) ? NULL
+                                 : "the log cannot be written now; see 'ephorctl cluster status'";
 }
 
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *r)
 {
-    const char *refusal = judge(q);
-    char why[LINE_SIZE];
-    text_format(why, sizeof(why), "%s asks for a takeover", r->author);
-    if (refusal == NULL &&
-        !go_alone(q, (struct takeover){.is_asked = true, .sequence = r->sequence}, why))
-        refusal = "the log cannot be written now; see 'ephorctl cluster status'";
-    if (refusal != NULL)
+    struct history_request *request = &q->pair.request;
+    struct engine_status status;
+    bool clears = r->verb == EPHOR__CLUSTER_VERB__CLUSTER_CLEAR_DROPPED;
+    bool needs_fact = (clears || r->accept_loss) && has_rules(q);
+    const char *refusal = NULL;
+    engine_status(q->engine, &status);
+    if (needs_fact && request->is_open)
+        refusal = "another such request is in progress; try again in a moment";
+    else if (clears && !needs_fact)
+        refusal = "dropped decisions are listed only once all controllers have this version";
+    else if (!clears && !(needs_fact && has_leader(q, &status)))
+        refusal = take_over_by_hand(q, r, needs_fact);
+    if (refusal != NULL) {
         cluster_answer(q, 0, r->sequence, false, refusal);
+    } else if (needs_fact) {
+        *request =
+            (struct history_request){.is_open = true, .clears = clears, .sequence = r->sequence};
+        text_copy(request->author, sizeof(request->author), r->author);
+    }
 }
+
+/* ---------------------------------------------------------------- by a tie-breaker */
 
 bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why)
 {
-    return cause == TAKEOVER_BY_GATEWAY && go_alone(q, (struct takeover){.is_asked = false}, why);
-}
-
-uint32_t takeover_weight(const struct quorum *q)
-{
-    return (uint32_t)(engine_members(q->engine)->alone_wall_ms / 1000);
+    Ephor__Origin origin = cause == TAKEOVER_AS_STAND_IN  ? EPHOR__ORIGIN__ORIGIN_STALE
+                           : cause == TAKEOVER_BY_GATEWAY ? EPHOR__ORIGIN__ORIGIN_PRESUMED
+                                                          : EPHOR__ORIGIN__ORIGIN_CONFIRMED;
+    return go_alone(q, (struct takeover){.origin = origin}, why);
 }
 
 static void take_over_by_fence(struct quorum *q)
@@ -117,35 +196,11 @@ static void take_over_by_fence(struct quorum *q)
         !roster_is_pair_for(engine_members(q->engine), q->controller))
         return;
     text_format(why, sizeof(why), "%s is off", q->pair.fence.node);
-    go_alone(q, (struct takeover){.is_asked = false}, why);
+    go_alone(q, (struct takeover){.origin = EPHOR__ORIGIN__ORIGIN_CONFIRMED}, why);
 }
 
 void takeover_work(struct quorum *q)
 {
-    struct engine_status status;
     pair_gateway_take_over(q);
     take_over_by_fence(q);
-    if (engine_members(q->engine)->alone_wall_ms == 0 || q->pair.rival_term != 0)
-        return;
-    engine_status(q->engine, &status);
-    if (status.rival_term == 0)
-        return;
-    log_error("pair",
-              "both controllers went on alone, and the other one wins: this one abandons its "
-              "decisions, which stay in its journal and in %s/log.db.abandoned",
-              q->pair.state_dir);
-    q->pair.rival_term = status.rival_term;
-    q->pair.fork_index = status.members_index;
-    saved_controllers_save(q->pair.state_dir, engine_members(q->engine));
-    process_restart(q->process);
-}
-
-/* If this fails, the next run meets the winner again. */
-void takeover_close(struct quorum *q)
-{
-    const struct pair *pair = &q->pair;
-    struct errbuf e = {.text = ""};
-    if (pair->rival_term != 0 && store_abandon(pair->state_dir, q->controller, pair->fork_index,
-                                               pair->rival_term, &e) != ERR_OK)
-        log_error("pair", "the log cannot be abandoned: %s", e.text);
 }

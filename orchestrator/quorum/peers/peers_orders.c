@@ -2,6 +2,7 @@
  * and providers of the policy. */
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/proto/envelope.h"
@@ -232,6 +233,14 @@ static void add_order(void *data, const struct order *order)
         fill_hook(list, order, to);
 }
 
+static void add_led_order(void *data, const struct order *order)
+{
+    const struct quorum *q = ((struct order_list *)data)->quorum;
+    struct order allowed = *order;
+    if (!history_facts_are_pending(q) || data_hold_restrict(q->machine.core, &allowed))
+        add_order(data, &allowed);
+}
+
 /* Only acquiring removes a guard, and a grant that is not committed was never acquired. If it were
  * extended as a bare lease, the old guard would close while the node says that it holds it. */
 static void keep_guard(const struct core *applied, const struct vip *vip, Ephor__Order *to)
@@ -333,7 +342,7 @@ void peers_send_orders(struct quorum *q, bool always)
     if (q->actor.link == NULL || !keeps_leases || core == NULL)
         return;
     struct order_list list = {.quorum = q};
-    core_orders(core, q->pair.is_leaderless ? add_kept_order : add_order, &list);
+    core_orders(core, q->pair.is_leaderless ? add_kept_order : add_led_order, &list);
     add_tie_breaker(&list);
     uint64_t digest = digest_orders(&list);
     if (!list.is_cut && (always || digest != q->orders_digest)) {

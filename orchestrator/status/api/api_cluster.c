@@ -181,6 +181,29 @@ static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_object_end(w);
 }
 
+static void write_dropped(struct jsonw *w, const Ephor__DroppedHistories *all)
+{
+    char iso[40];
+    jsonw_array(w, "dropped");
+    for (size_t i = 0; all != NULL && i < all->n_list; i++) {
+        const Ephor__DroppedHistory *dropped = all->list[i];
+        if (dropped->is_cleared)
+            continue;
+        jsonw_object(w, NULL);
+        jsonw_text(w, "controller", dropped->controller);
+        jsonw_text(w, "time", view_iso_time(dropped->wall_ms, iso));
+        jsonw_text(w, "file", dropped->file);
+        jsonw_bool(w, "served_data", dropped->stake != STAKE_NONE);
+        jsonw_int(w, "omitted", dropped->omitted);
+        jsonw_array(w, "decisions");
+        for (size_t k = 0; k < dropped->n_decisions; k++)
+            jsonw_text(w, NULL, dropped->decisions[k]);
+        jsonw_array_end(w);
+        jsonw_object_end(w);
+    }
+    jsonw_array_end(w);
+}
+
 void api_write_logins(struct jsonw *w, const struct view *view, int32_t node)
 {
     jsonw_array(w, "logins");
@@ -222,6 +245,7 @@ void api_cluster(const struct view *view, struct buf *out)
         write_certificate(&w, state->certificate, view->now_wall_ms);
         write_members(&w, state->members, view);
         write_observers(&w, feed);
+        write_dropped(&w, feed->machine.dropped);
     }
     jsonw_end(&w);
 }

@@ -1,6 +1,7 @@
 /* Finding the problems of Ephor itself: this controller, the others, receivers, pauses. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/pki/pki.h"
@@ -162,6 +163,44 @@ static void find_freezes(struct view *view)
     }
 }
 
+/* These have rows of their own, because the failed node would otherwise hide what has to be done.
+ */
+static void find_held_services(struct view *view)
+{
+    for (int32_t i = 0; i < core_service_count(view->core); i++) {
+        const struct service *s = core_service(view->core, i);
+        char object[ID_SIZE], copies[LINE_SIZE];
+        struct decision d;
+        if (!data_hold_decides(view->core, i, NULL, &d))
+            continue;
+        text_format(object, sizeof(object), "data of %s", service_name(s));
+        struct diagnosis *advice =
+            d.rule == RULE_TWO_HISTORIES
+                ? view_add_note(view, STATE_CRITICAL, object, "both controllers went on alone: %s",
+                                data_choice_describe(view->core, i, copies))
+                : view_add_note(view, s->verdict == STATE_CRITICAL ? STATE_CRITICAL : STATE_WARNING,
+                                object,
+                                "it may be outdated, so the service is not started or moved");
+        advice->kind = DIAGNOSIS_CUT_OFF;
+        text_copy(advice->evidence, sizeof(advice->evidence), rule_help(d.rule));
+        text_copy(advice->next, sizeof(advice->next), d.text);
+    }
+}
+
+static void find_dropped_histories(struct view *view)
+{
+    const Ephor__DroppedHistories *all = view->feed->machine.dropped;
+    for (size_t i = all == NULL ? 0 : all->n_list; i-- > 0;) {
+        if (all->list[i]->is_cleared)
+            continue;
+        view_add_note(view, STATE_CRITICAL, "dropped decisions",
+                      "%s has dropped what it had decided alone: see 'ephorctl cluster status', "
+                      "then run 'ephorctl cluster clear-dropped'",
+                      all->list[i]->controller);
+        return;
+    }
+}
+
 void findings_add_of_cluster(struct view *view)
 {
     if (view->core->is_paused)
@@ -175,6 +214,8 @@ void findings_add_of_cluster(struct view *view)
         view_add_note(view, STATE_WARNING, "ephor",
                       "failovers are slower: the fast profile fell back to the default: %s",
                       view->core->fallback.reason);
+    find_held_services(view);
+    find_dropped_histories(view);
     find_freezes(view);
     find_certificate_problems(view);
     find_controller_problems(view);

@@ -1,0 +1,158 @@
+/* Of two histories the lighter one is abandoned. Its controller keeps a copy of the log and a
+ * report of what it drops, restarts, and receives the log of the winner. */
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/consensus/lineage.h"
+#include "orchestrator/consensus/roster.h"
+#include "orchestrator/consensus/store/store.h"
+#include "orchestrator/machine/histories.h"
+#include "orchestrator/proto/message_copy.h"
+#include "orchestrator/quorum/members/saved_controllers.h"
+#include "orchestrator/quorum/pair/dropped_file.h"
+#include "orchestrator/quorum/quorum.h"
+
+#include <string.h>
+
+/* ---------------------------------------------------------------- the weight */
+
+/* Returns NULL unless this controller has decided without its partner. */
+static const struct parting *find_own_parting(const struct quorum *q)
+{
+    const struct core *core = quorum_newest(q)->core;
+    bool has_parted =
+        core != NULL && core->parting.partner != 0 && core->parting.partner != q->seat;
+    return has_parted ? &core->parting : NULL;
+}
+
+static bool has_changes(const struct quorum *q, const struct parting *parting)
+{
+    return quorum_newest(q)->changed_index > parting->index;
+}
+
+/* With equal stakes, the weight prefers the controller that is most likely to serve now. */
+uint32_t takeover_weight(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    const Ephor__ClusterMember *self = roster_find(m, q->controller);
+    const struct parting *parting = find_own_parting(q);
+    if (self == NULL || self->kind != EPHOR__MEMBER_KIND__VOTER)
+        return WEIGHT_LEARNER;
+    uint32_t weight = lineage_is_stale(m)     ? WEIGHT_STAND_IN
+                      : m->alone_wall_ms != 0 ? WEIGHT_SOLE_VOTER
+                                              : WEIGHT_VOTER;
+    if (parting != NULL)
+        weight += parting->stake * (uint32_t)WEIGHT_STAKE +
+                  (has_changes(q, parting) ? WEIGHT_CHANGES : 0);
+    return weight;
+}
+
+static void count_entry(void *data, uint64_t index, uint64_t term, const void *bytes, size_t size)
+{
+    (void)index, (void)term, (void)bytes, (void)size;
+    (*(uint64_t *)data)++;
+}
+
+/* After a restart the stakes are known only once the whole log has been applied. A history that
+ * several controllers are continuing cannot be abandoned by one of them. */
+static uint32_t find_claimed_weight(const struct quorum *q, const struct engine_status *status)
+{
+    uint64_t unapplied = 0;
+    uint32_t weight = takeover_weight(q);
+    bool has_leader = status->leader != 0 && now_mono_ms() - status->contact_ms < RIVAL_SILENCE_MS;
+    if (has_leader && status->members_index <= status->commit_index &&
+        roster_voters(engine_members(q->engine)) > 1)
+        return WEIGHT_SHARED;
+    if (weight == WEIGHT_LEARNER)
+        return has_leader ? 0 : weight;
+    if (q->is_leading)
+        return q->machine.term == q->term ? weight : 0;
+    bool is_read = roster_voters(engine_members(q->engine)) > 1 &&
+                   engine_read_ahead(q->engine, quorum_newest(q)->index, count_entry, &unapplied);
+    return is_read && unapplied == 0 ? weight : 0;
+}
+
+/* ---------------------------------------------------------------- the report */
+
+struct decisions { /* It is a ring of the newest ones. */
+    uint64_t first_index;
+    uint32_t count;
+    char lines[DROPPED_DECISIONS_MAX][LINE_SIZE];
+};
+
+static void collect_decision(void *data, const struct journal_row *row)
+{
+    static const enum event events[] = {EVENT_POLICY, EVENT_OPERATOR, EVENT_FENCE, EVENT_ORDER};
+    struct decisions *all = data;
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
+        if (row->index >= all->first_index && strcmp(row->event, event_name(events[i])) == 0)
+            text_format_words(all->lines[all->count++ % DROPPED_DECISIONS_MAX], LINE_SIZE,
+                              "%s %s: %s", row->event, row->object, row->text);
+}
+
+static Ephor__DroppedHistory *list_decisions(struct quorum *q)
+{
+    Ephor__DroppedHistory report = EPHOR__DROPPED_HISTORY__INIT;
+    struct decisions all = {.first_index = q->pair.fork_index};
+    char *lines[DROPPED_DECISIONS_MAX];
+    engine_journal_read(q->engine, STORE_JOURNAL_MAX, collect_decision, &all);
+    report.id = q->proposals.run;
+    report.controller = q->controller_name;
+    report.omitted = all.count > DROPPED_DECISIONS_MAX ? all.count - DROPPED_DECISIONS_MAX : 0;
+    report.decisions = lines;
+    for (uint32_t i = report.omitted; i < all.count; i++)
+        lines[report.n_decisions++] = all.lines[i % DROPPED_DECISIONS_MAX];
+    return message_copy(&report);
+}
+
+/* The engine commits what is waiting when it closes, so the stakes are read only afterwards. Under
+ * earlier rules they are not known, and the log is copied in any case. */
+static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
+{
+    const struct parting *parting = find_own_parting(q);
+    const struct core *core = quorum_newest(q)->core;
+    Ephor__DroppedHistory *report = q->pair.abandoned;
+    bool has_value = parting != NULL && (parting->stake != STAKE_NONE || has_changes(q, parting));
+    if (has_value || core == NULL || core->rules < RULES_ALONE)
+        dropped_file_name_copy(q->pair.state_dir, copy);
+    if (!has_value)
+        return ERR_OK;
+    report->stake = parting->stake;
+    report->was_serving = parting->is_serving;
+    report->has_changes = has_changes(q, parting);
+    message_set_text(&report->file, copy);
+    histories_add(&q->pair.unreported, report);
+    return dropped_file_prepare(q->pair.state_dir, q->pair.unreported, e);
+}
+
+/* ---------------------------------------------------------------- losing */
+
+void abandon_work(struct quorum *q)
+{
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    engine_set_weight(q->engine, find_claimed_weight(q, &status));
+    if (status.rival_term == 0 || q->pair.rival_term != 0)
+        return;
+    const struct parting *parting = find_own_parting(q);
+    log_warning("pair", "both controllers went on alone, and the other one wins: this one abandons "
+                        "its decisions, which stay in its journal");
+    q->pair.rival_term = status.rival_term;
+    q->pair.fork_index = parting != NULL ? parting->index : status.members_index;
+    q->pair.abandoned = list_decisions(q);
+    saved_controllers_save(q->pair.state_dir, engine_members(q->engine));
+    process_restart(q->process);
+}
+
+/* If this fails, the next run meets the winner again. */
+void abandon_close(struct quorum *q)
+{
+    struct pair *pair = &q->pair;
+    struct errbuf e = {.text = ""};
+    char copy[PATH_MAX] = "";
+    if (pair->rival_term != 0 && (keep_report(q, copy, &e) != ERR_OK ||
+                                  store_abandon(pair->state_dir, q->controller, pair->fork_index,
+                                                pair->rival_term, copy, &e) != ERR_OK))
+        log_error("pair", "the log cannot be abandoned: %s", e.text);
+    ephor__dropped_history__free_unpacked(pair->abandoned, NULL);
+    ephor__dropped_histories__free_unpacked(pair->unreported, NULL);
+}
