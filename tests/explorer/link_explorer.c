@@ -106,7 +106,7 @@ static void ask(int i)
                               .sent = beacon_of(i).rank,
                               .gateway_answers = is_on_link(i) && !world.faults[GATEWAY],
                               .vacancy = answers(1 - i) ? VACANCY_DOUBTED : VACANCY_SEEN};
-    if (is_on_link(0) && is_on_link(1))
+    if (is_on_link(0) && is_on_link(1) && runs(1 - i)) /* A paused machine may lose packets. */
         world.controllers[1 - i].unread = beacon_of(i);
 }
 

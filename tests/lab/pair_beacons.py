@@ -1,0 +1,45 @@
+"""With the gateway, either machine of a pair serves when the other one does not."""
+import subprocess
+from typing import Any
+
+from lab import wait_for
+from pair import GATEWAY, await_pair, form, set_filter, switch_off, switch_on
+from scenario import scenario
+
+
+def set_gateway(lab: Any, state: str) -> None:
+    subprocess.run(["ip", "-n", lab.ns("sw"), "link", "set", "c1", state], check=True)
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
+def either_machine_stands_in_after_a_gap_or_a_boot(lab: Any) -> None:
+    cluster = form(lab, GATEWAY)
+    set_gateway(lab, "down")
+    switch_off(lab, 2)
+    wait_for("the address expires without the gateway", lambda: not lab.has_address(1))
+    set_gateway(lab, "up")
+    lab.client_reaches("n1")
+    switch_off(lab, 1)
+    switch_on(lab, 2)
+    lab.client_reaches("n2", 30)
+    switch_on(lab, 1)
+    await_pair(lab)
+    lab.client_reaches(wait_for("the service is steady", cluster.held_by, 30))
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=25)
+def beacons_alone_end_two_holders(lab: Any) -> None:
+    cluster = form(lab, GATEWAY)
+    lab.watched()  # The address is going to be on both nodes.
+    switch_off(lab, 2)
+    cluster["c1"].in_log("c1 goes on alone")
+    lab.lab("cut", 1)
+    switch_on(lab, 2)
+    wait_for("each serves its own side", lambda: lab.has_address(1) and lab.has_address(2), 30)
+    set_filter(lab, True)
+    lab.lab("heal", 1)
+    wait_for("one yields although IP is filtered", lambda: lab.has_address(1) != lab.has_address(2))
+    lab.client_reaches("n1" if lab.has_address(1) else "n2")
+    set_filter(lab, False)
+    await_pair(lab)
+    lab.client_reaches(wait_for("the service is steady", cluster.held_by, 30))
