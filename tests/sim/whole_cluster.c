@@ -4,10 +4,8 @@
 #include "orchestrator/quorum/members/cluster.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/consensus/store/store.h"
 #include "orchestrator/quorum/members/engine_request.h"
 #include "orchestrator/quorum/members/saved_controllers.h"
-#include "orchestrator/quorum/pair/dropped_file.h"
 #include "orchestrator/quorum/pair/resignation.h"
 #include "orchestrator/quorum/peers/relay.h"
 #include "tests/sim/whole.h"
@@ -286,51 +284,6 @@ void engine_request_start(struct quorum *quorum, uint32_t from,
 void saved_controllers_save(const char *state_dir, const Ephor__Membership *members)
 {
     (void)state_dir, (void)members;
-}
-
-void dropped_file_name_copy(const char *state_dir, char path[PATH_MAX])
-{
-    (void)state_dir;
-    path[0] = '\0';
-}
-
-int dropped_file_prepare(const char *state_dir, const Ephor__DroppedHistories *list,
-                         struct errbuf *e)
-{
-    (void)state_dir, (void)list, (void)e;
-    return ERR_OK;
-}
-
-int dropped_file_load(const char *state_dir, bool is_log_empty, Ephor__DroppedHistories **list,
-                      struct errbuf *e)
-{
-    (void)state_dir, (void)is_log_empty, (void)e;
-    *list = NULL;
-    return ERR_OK;
-}
-
-void dropped_file_remove(const char *state_dir)
-{
-    (void)state_dir;
-}
-
-int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
-                  const char *copy, struct errbuf *e)
-{
-    struct process *process = whole_enter(NULL);
-    struct sim_disk *disk = &process->controller->server->disk;
-    uint64_t term = RAFT_ALONE_TERMS + (disk->term > rival_term ? disk->term : rival_term);
-    (void)dir, (void)fork_index, (void)copy;
-    whole_enter(process);
-    if (!process->controller->is_restarting || disk->is_failing)
-        return err_set(e, ERR_IO, "the process was killed, or the disk fails");
-    whole_trace(process->whole, "%u abandons its log", controller);
-    process->whole->totals->abandoned++;
-    sim_disk_reset(disk);
-    disk->term = term;
-    disk->lost_index = 1;
-    disk->lost_term = rival_term;
-    return ERR_OK;
 }
 
 /* ---- observers: none here */

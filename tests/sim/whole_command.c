@@ -15,7 +15,7 @@
 #define WHOLE_NODE_FORGETS_ORDERS 0
 #endif
 
-enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000 };
+enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000, OTHER_LOG_EPOCHS = 500 };
 
 struct whole_command {
     struct whole_node *node;
@@ -146,6 +146,7 @@ static void carry_out(struct whole_command *command)
     struct whole *whole = node->whole;
     struct whole_done *done = &node->done[command->service];
     int64_t *busy_us = &node->busy_us[command->service];
+    uint64_t last = command->epoch < done->epoch + OTHER_LOG_EPOCHS ? done->order : 0;
     char text[64], boot[16];
     whole_node_boot_id(node, boot);
     if (*busy_us > whole->world->now_us) {
@@ -158,9 +159,9 @@ static void carry_out(struct whole_command *command)
         snprintf(text, sizeof(text), "outranked %llu the epoch is old",
                  (unsigned long long)node->epoch);
         report_end(command, text);
-    } else if (done->order > command->order) {
+    } else if (last > command->order) {
         report_end(command, "refused a newer order was carried out");
-    } else if (done->order == command->order && !WHOLE_NODE_FORGETS_ORDERS) {
+    } else if (last == command->order && !WHOLE_NODE_FORGETS_ORDERS) {
         snprintf(text, sizeof(text), "exit %d", done->status);
         report_end(command, done->status < 0 ? "unknown" : text);
     } else if (whole_node_uptime_cs(node) >= command->until_cs) {
@@ -168,7 +169,7 @@ static void carry_out(struct whole_command *command)
         report_end(command, "late");
     } else {
         command->overlaps = done->end_cs > command->ready_cs;
-        *done = (struct whole_done){.order = command->order, .status = -1};
+        *done = (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
         whole->totals->commands++;
         whole_check_command(node, command->service, command->order, command->verb, command->epoch);
         if (strcmp(command->verb, "restart") == 0)

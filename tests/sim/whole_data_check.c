@@ -147,7 +147,7 @@ void whole_data_check_promoted(const struct whole_node *node)
 void whole_data_check_discarded(const struct whole_node *node, uint16_t write)
 {
     const struct whole_write *w = &node->whole->database->writes[write];
-    if (is_owed(w) && !(w->is_contested && node->whole->forks->has_chosen))
+    if (is_owed(w) && !(node->whole->forks != NULL && node->whole->forks->has_chosen))
         sim_broken(node->whole->world, "DATA-FIRST",
                    "a rejoin discards b%u:%u on %s, which was acknowledged", w->branch, w->number,
                    node->name);

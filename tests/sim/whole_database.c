@@ -472,6 +472,13 @@ static void on_repair(struct whole_call *call)
     whole_call_in(whole, REPAIR_EVERY_US, NULL, NULL, on_repair, NULL);
     if (leader == NULL)
         return;
+    const struct core *core = whole_machine_of(leader)->core;
+    if (core_service_more(core, core_service(core, 0))->is_contested) {
+        whole_ask(leader, (struct whole_request){.verb = VERB_FAILOVER,
+                                                 .node = whole_some_node(whole),
+                                                 .accepts_loss = true});
+        return;
+    }
     if (whole->database->has_gone_back)
         whole_ask(leader, (struct whole_request){.verb = VERB_RESUME_OBJECT, .accepts_loss = true});
     if (primary == NULL || !primary->leads[0] || !whole_check_is_active(whole, 0, primary)) {

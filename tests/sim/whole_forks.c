@@ -3,6 +3,7 @@
  * is off, and not what that one did before. */
 #include "tests/sim/whole_forks.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "tests/sim/whole_pair.h"
 
@@ -160,6 +161,7 @@ static void take_over(struct whole_controller *c)
     Ephor__ClusterRequest r = EPHOR__CLUSTER_REQUEST__INIT;
     bool accepts_loss = happens(c->whole, 40);
     r.verb = EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER;
+    r.accept_loss = accepts_loss;
     note_event(c, "takeover", accepts_loss ? "--accept-loss" : "");
     c->whole->forks->accepts_loss[c->host->index] |= accepts_loss;
     request(c, &r);
@@ -188,12 +190,14 @@ static void change_something(struct whole_controller *c)
 {
     struct whole *whole = c->whole;
     bool is_policy = happens(whole, 60);
-    note_event(c, is_policy ? "config apply" : "switchover", "");
+    text_format(whole->author, sizeof(whole->author), "bob%02u", whole->forks->author_count++);
+    note_event(c, is_policy ? "config apply by" : "switchover by", whole->author);
     if (is_policy)
         whole_policy_offer(c, (int)between(whole, 1, WHOLE_POLICIES - 1));
     else
         whole_ask(c, (struct whole_request){.verb = VERB_FAILOVER,
                                             .service = (int32_t)between(whole, 0, 1)});
+    text_copy(whole->author, sizeof(whole->author), "ann");
 }
 
 /* ---- the course of a seed */

@@ -10,20 +10,15 @@ enum { FORKS_MACHINES = 2, FORKS_ACTS = 64, FORKS_LOOK_MS = 50 };
 
 enum forks_tie_breaker { FORKS_BEACONS, FORKS_STRICT, FORKS_FENCE, FORKS_NO_TIE_BREAKER };
 
-/* A committed policy, request or takeover. A history is the set of its acts, one bit for each. */
-struct forks_act {
-    uint64_t chain, index;
-    const char *name;
-};
-
 struct whole_forks {
     enum forks_tie_breaker tie_breaker;
-    bool has_begun;
     int64_t event_us; /* of the latest fault, repair or request */
 
-    struct forks_act acts[FORKS_ACTS];
-    uint32_t act_count;
-    uint64_t takeovers, reported; /* acts */
+    /* An act is an acknowledged policy or request, by its author, or a committed takeover. A
+     * history is the set of its acts, with one bit for each. */
+    char acts[FORKS_ACTS][16];
+    uint32_t act_count, author_count;
+    uint64_t takeovers;
 
     /* These last until the pair is formed again. */
     bool accepts_loss[FORKS_MACHINES]; /* A person has said so on this machine. */
@@ -42,10 +37,9 @@ void whole_forks_run(struct whole *whole);
 
 /* ---- whole_forks_check.c */
 
-/* An entry is applied. Each returns its act, or 0 if it is none. */
-uint64_t whole_forks_note_fact(struct whole *whole, uint64_t index, uint64_t chain,
-                               const struct whole_blob *bytes);
-uint64_t whole_forks_note_takeover(struct whole *whole, uint64_t index, uint64_t chain);
+/* The controller has applied an entry. */
+void whole_forks_note_fact(struct whole_controller *c, const struct whole_blob *bytes);
+void whole_forks_note_takeover(struct whole_controller *c, uint16_t config);
 
 void whole_forks_check_write(const struct whole_node *node, struct whole_write *write);
 void whole_forks_check_promoted(const struct whole_node *node);

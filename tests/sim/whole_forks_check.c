@@ -8,6 +8,7 @@
  * a takeover that its history lacks. A rejoin discards only what was given up. Each policy and
  * request is in the last history, or in a report. ACTS-IF-POSSIBLE  With beacons, s2 serves if a
  * sound machine has had the gateway for 10 s. */
+#include "orchestrator/base/text.h"
 #include "tests/sim/whole_forks.h"
 
 #include <string.h>
@@ -16,55 +17,66 @@ enum { YIELDS_US = 1000000, SERVES_US = 10000000 };
 
 /* ---- acts */
 
-static uint64_t note_act(struct whole *whole, struct forks_act act)
+static uint64_t note_act(struct whole_controller *c, const char *name)
 {
-    struct whole_forks *forks = whole->forks;
+    struct whole_forks *forks = c->whole->forks;
     uint32_t i = 0;
-    while (i < forks->act_count && forks->acts[i].chain != act.chain)
+    while (i < forks->act_count && strcmp(forks->acts[i], name) != 0)
         i++;
     if (i == FORKS_ACTS) {
-        sim_broken(whole->world, "LIVENESS", "there were %d takeovers and requests", FORKS_ACTS);
+        sim_broken(c->whole->world, "LIVENESS", "there were %d takeovers and requests", FORKS_ACTS);
         return 0;
     }
     if (i == forks->act_count)
-        forks->acts[forks->act_count++] = act;
+        text_copy(forks->acts[forks->act_count++], sizeof(forks->acts[0]), name);
+    c->acts |= UINT64_C(1) << i;
     return UINT64_C(1) << i;
 }
 
-uint64_t whole_forks_note_takeover(struct whole *whole, uint64_t index, uint64_t chain)
+void whole_forks_note_takeover(struct whole_controller *c, uint16_t config)
 {
-    uint64_t act = note_act(whole, (struct forks_act){chain, index, "takeover"});
-    whole->forks->takeovers |= act;
-    return act;
+    char name[16];
+    text_format(name, sizeof(name), "takeover %u", config);
+    c->whole->forks->takeovers |= note_act(c, name);
 }
 
-uint64_t whole_forks_note_fact(struct whole *whole, uint64_t index, uint64_t chain,
-                               const struct whole_blob *bytes)
+void whole_forks_note_fact(struct whole_controller *c, const struct whole_blob *bytes)
 {
+    const struct quorum *q = c->quorum.data;
+    bool is_accepted = q->effects->has_reply && q->effects->is_accepted;
+    if (!is_accepted && q->machine.policy_index != q->machine.index)
+        return;
     Ephor__Fact *fact = ephor__fact__unpack(NULL, bytes->size, bytes->bytes);
-    uint64_t act = 0;
+    bool is_request = fact->body_case == EPHOR__FACT__BODY_REQUEST;
     if (fact->body_case == EPHOR__FACT__BODY_POLICY)
-        act = note_act(whole, (struct forks_act){chain, index, "policy"});
-    if (fact->body_case == EPHOR__FACT__BODY_REQUEST && strcmp(fact->request->author, "ann") == 0) {
-        if (whole->world->is_responsive && fact->request->accept_loss)
-            whole->forks->has_chosen = true;
-        else
-            act = note_act(whole, (struct forks_act){chain, index, "request"});
-    }
+        note_act(c, fact->policy->author);
+    else if (is_request && text_starts_with(fact->request->author, "bob"))
+        note_act(c, fact->request->author);
+    c->whole->forks->has_chosen |= is_request && fact->request->accept_loss;
     ephor__fact__free_unpacked(fact, NULL);
-    return act;
+}
+
+static bool is_reported(const Ephor__DroppedHistories *dropped, const char *author)
+{
+    for (size_t i = 0; dropped != NULL && i < dropped->n_list; i++)
+        for (size_t d = 0; d < dropped->list[i]->n_decisions; d++)
+            if (!dropped->list[i]->is_cleared &&
+                strstr(dropped->list[i]->decisions[d], author) != NULL)
+                return true;
+    return false;
 }
 
 void whole_forks_check_end(struct whole *whole)
 {
     const struct whole_forks *forks = whole->forks;
-    uint64_t known = whole->controllers[1].acts | forks->reported | forks->takeovers;
-    if (whole->controllers[1].acts != whole->controllers[2].acts)
+    const struct whole_controller *c = &whole->controllers[1];
+    if (c->acts != whole->controllers[2].acts)
         sim_broken(whole->world, "SAME", "the pair is formed again from two histories");
     for (uint32_t i = 0; i < forks->act_count; i++)
-        if ((known >> i & 1) == 0)
-            sim_broken(whole->world, "DATA-FIRST", "the %s of entry %llu is lost without a report",
-                       forks->acts[i].name, (unsigned long long)forks->acts[i].index);
+        if (((c->acts | forks->takeovers) >> i & 1) == 0 &&
+            !is_reported(whole_machine_of(c)->dropped, forks->acts[i]))
+            sim_broken(whole->world, "DATA-FIRST", "the change by %s is lost without a report",
+                       forks->acts[i]);
 }
 
 /* ---- writes */
@@ -92,7 +104,7 @@ void whole_forks_check_write(const struct whole_node *node, struct whole_write *
         if (!lacks(node, i))
             continue;
         db->writes[i].is_contested |= write->is_contested;
-        if (!db->writes[i].is_contested)
+        if (!db->writes[i].is_contested && !whole->forks->has_chosen)
             sim_broken(whole->world, "ONE-PRIMARY", "%s takes clients without b%u:%u", node->name,
                        db->writes[i].branch, db->writes[i].number);
     }

@@ -568,10 +568,18 @@ static void tell_guardless(struct whole_node *node, struct channel *channel,
         }
 }
 
+/* With one history, a probe must not hide a grant that came too early. */
+static bool sees_holder(const struct whole_node *node, const struct whole_node *other, int32_t vip)
+{
+    return node->whole->world->may_fork && whole_node_holds(other, vip) && !node->is_unplugged &&
+           !other->is_unplugged && !node->whole->link.is_split;
+}
+
 bool whole_node_sees_foreign(const struct whole_node *node, int32_t vip)
 {
     for (int32_t n = 0; n < node->whole->profile.nodes; n++)
-        if (n != node->index && node->whole->nodes[n].addresses[vip].is_foreign)
+        if (n != node->index && (node->whole->nodes[n].addresses[vip].is_foreign ||
+                                 sees_holder(node, &node->whole->nodes[n], vip)))
             return true;
     return false;
 }

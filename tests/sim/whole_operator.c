@@ -38,13 +38,13 @@ void whole_ask(struct whole_controller *controller, struct whole_request request
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Request message = EPHOR__REQUEST__INIT;
-    char service[16], node[16], author[] = "ann";
+    char service[16], node[16];
     snprintf(service, sizeof(service), "s%d", request.service + 1);
     snprintf(node, sizeof(node), "%s", request.node == NULL ? "" : request.node->name);
     message.verb = (Ephor__Verb)request.verb;
     message.service = service;
     message.node = node;
-    message.author = author;
+    message.author = controller->whole->author;
     message.stopped = request.is_stopped;
     message.accept_loss = request.accepts_loss;
     fact.body_case = EPHOR__FACT__BODY_REQUEST;

@@ -49,6 +49,7 @@ static void clear(struct whole *whole)
     whole_check_reset(whole->check);
     whole_clear_arena(whole);
     whole->fds = 0;
+    snprintf(whole->author, sizeof(whole->author), "ann");
     whole->database = NULL;
     whole->crowd = NULL;
     whole->health = NULL;
