@@ -1,6 +1,7 @@
-/* Before a controller stops, it announces that in its presence. If no leader would be left, it also
- * asks for long leases (local.stop_lease), and waits until the holders have confirmed them. The
- * supervisor limits that wait. */
+/* Before a controller stops, it announces that in its presence. If the others do better without its
+ * vote (members/votes.h), it waits until they have withdrawn it. If no leader would be left, it
+ * also asks for long leases (local.stop_lease), and waits until the holders have confirmed them.
+ * The supervisor limits that wait. */
 #ifndef QUORUM_ORDERLY_STOP_H
 #define QUORUM_ORDERLY_STOP_H
 
@@ -10,7 +11,7 @@
 struct quorum;
 
 struct orderly_stop {
-    uint32_t configured_lease_ms; /* 0: It stops at once. */
+    uint32_t configured_lease_ms; /* 0: It asks for none. */
     uint32_t lease_ms;            /* that it asks for; 0: none */
     int64_t begun_ms;
     bool has_begun, is_prepared;

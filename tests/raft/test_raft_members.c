@@ -135,6 +135,22 @@ TEST(test_leader_removes_itself)
     cluster_free(c);
 }
 
+TEST(test_a_leader_may_lose_the_entry_that_leaves_it_alone)
+{
+    struct raft_membership m = membership_with(membership_of(2), 2, RAFT_LEARNER);
+    struct cluster *c = cluster_new(2);
+    cluster_elect(c, 1);
+    c->disk_is_slow[1] = true;
+    ck_assert_int_eq(cluster_change(c, 1, &m), RAFT_OK);
+    cluster_deliver(c, 1, 2);
+    cluster_crash(c, 1);
+    c->disk_is_slow[1] = false;
+    cluster_start(c, 1);
+    cluster_pass(c, 20 * (int64_t)ELECTION_MS);
+    ck_assert_uint_ne(cluster_leader(c), 0);
+    cluster_free(c);
+}
+
 /* ---- witnesses */
 
 TEST(test_witness_votes_and_stores_but_does_not_lead)

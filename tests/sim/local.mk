@@ -18,6 +18,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_clients.c tests/sim/whole_health.c tests/sim/whole_health.h \
 	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
 	tests/sim/whole_forks.c tests/sim/whole_forks.h tests/sim/whole_forks_check.c tests/sim/whole_files.c \
+	tests/sim/whole_votes.c tests/sim/whole_votes.h \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
 # What is the product's own. The links between controllers are played instead.

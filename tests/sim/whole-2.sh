@@ -10,6 +10,7 @@ done
 # The last line of a keeper is outranked, and then it becomes the leader.
 ./whole --servers 2 --scenario fenced_pair --seed 10202104260 || exit 1
 ./whole --servers 2 --scenario fenced_pair --seeds $((120 / ${SEEDS_DIVISOR:-1})) || exit 1
+./whole --servers 2 --scenario votes --seeds $((140 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A pair loses its leader before a grant without the guard is committed.
 ./whole --servers 2 --scenario discovery --seed 12290057114 || exit 1
 # The same, and the controller that kept the address then becomes the leader.

@@ -521,7 +521,7 @@ static void run_stop(struct drill *d)
     enum { DOWN_S = 9 };
     struct whole *whole = d->whole;
     bool is_cut = chance(whole, 40);
-    if (whole->controllers_count == 2) /* A pair asks for no long leases. */
+    if (whole->controllers_count == 2) /* The scenario "votes" stops a pair. */
         return;
     stop_controllers(d, DOWN_S);
     watch(d, 3);

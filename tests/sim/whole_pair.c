@@ -50,7 +50,8 @@ bool whole_pair_is_formed(const struct whole *whole)
 
 bool whole_pair_may_extend(const struct whole_controller *c, uint64_t epoch)
 {
-    for (size_t i = 0; whole_is_pair(c->whole) && i < sizeof(c->own) / sizeof(c->own[0]); i++)
+    bool may_be_pair = whole_is_pair(c->whole) || c->whole->profile.scenario == WHOLE_VOTES;
+    for (size_t i = 0; may_be_pair && i < sizeof(c->own) / sizeof(c->own[0]); i++)
         if (c->own[i].term == epoch && whole_local_ms(c) < c->own[i].until_ms)
             return true;
     return false;

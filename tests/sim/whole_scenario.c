@@ -14,6 +14,7 @@
  * - sites: drills and random faults of two sites and a third one with a controller.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
+ * - votes: controllers stop, lose their disks or stay away, and lose their votes.
  * - forks: both controllers of a pair may go on alone, with a database.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
@@ -22,6 +23,7 @@
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
+#include "tests/sim/whole_votes.h"
 
 #include <string.h>
 
@@ -95,6 +97,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_sites_choose(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_choose(whole);
+    else if (scenario == WHOLE_VOTES)
+        whole_votes_choose(whole);
     else if (scenario == WHOLE_FORKS)
         whole_forks_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)

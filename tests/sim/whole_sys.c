@@ -514,7 +514,8 @@ void process_done(struct process *process)
 
 void process_restart(struct process *process)
 {
-    if (process->whole->world->may_fork)
+    const struct quorum *q = process->controller->quorum.data;
+    if (process->whole->world->may_fork || q->resignation.has_given_up)
         whole_controller_restart_quorum(process->controller);
     else
         sim_broken(process->whole->world, "CONTRACT", "%u wants to begin anew",

@@ -9,6 +9,7 @@
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
+#include "tests/sim/whole_votes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -214,6 +215,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_promises_run(whole);
     else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
         whole_pair_run(whole);
+    else if (scenario == WHOLE_VOTES)
+        whole_votes_run(whole);
     else if (scenario == WHOLE_FORKS)
         whole_forks_run(whole);
     else if (scenario == WHOLE_DISCOVERY)
@@ -304,6 +307,7 @@ SCENARIO(health, WHOLE_HEALTH)
 SCENARIO(gray, WHOLE_GRAY)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
+SCENARIO(votes, WHOLE_VOTES)
 SCENARIO(forks, WHOLE_FORKS)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
@@ -323,7 +327,8 @@ static const struct sim_suite promises = {SUITE(promises, promises), .is_scripte
 static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &promises};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
                                         .next = &forks};
-static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &fenced};
+static const struct sim_suite votes = {SUITE(votes, pair), .is_scripted = true, .next = &fenced};
+static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &votes};
 static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted = true,
                                          .next = &pair};
 static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true, .next = &removal};
