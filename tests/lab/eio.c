@@ -3,6 +3,8 @@
  *
  *   LD_PRELOAD=.../eio.so EIO_IN=/that/folder EIO_WHILE=/path/of/the/file
  *
+ * With EIO_HANGS=1 they wait until the file is gone, and then succeed.
+ *
  * In front of a sanitizer's library it needs ASAN_OPTIONS=verify_asan_link_order=0; the call goes
  * on to the sanitizer, and from there to the C library. Never sanitized itself: it is also loaded
  * into the shell that starts ephord. */
@@ -36,6 +38,10 @@ static bool fails(int fd)
     const char *folder = getenv("EIO_IN"), *file = getenv("EIO_WHILE");
     int before = errno;
     bool is_bad = folder != NULL && file != NULL && access(file, F_OK) == 0 && is_in(fd, folder);
+    while (is_bad && getenv("EIO_HANGS") != NULL) {
+        usleep(10000);
+        is_bad = access(file, F_OK) == 0;
+    }
     errno = is_bad ? EIO : before;
     return is_bad;
 }

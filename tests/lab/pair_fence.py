@@ -6,6 +6,7 @@ from typing import Any, Iterator
 from lab import claim, claim_served, no_lapse, stays, wait_for
 from pair import await_pair, form, pair_of, set_filter, start_client, switch_off, switch_on
 from recovery import FENCED, ONCE, Power
+from rolling import start_on
 from scenario import HASTY, scenario
 
 LONGER_THAN_BOTH_TURNS_S = 9
@@ -98,5 +99,19 @@ def a_stopped_controller_or_a_pause_switches_nothing_off(lab: Any) -> None:
         switch_off(lab, 1)
         wait_for("c2 says why it waits", lambda: "paused" in pair_problem(c2))
         stays("c2 orders nothing", lambda: "switching n1 off" not in c2.log(), LONGER_THAN_BOTH_TURNS_S)
+        switch_on(lab, 1)
+        await_pair(lab)
+
+
+@scenario(tier="slow", controllers=2, settle=False, edits=FENCED, seconds=35)
+def the_sole_voter_dies_during_the_upgrade_of_the_other(lab: Any) -> None:
+    with fenced_pair(lab) as power:
+        c2 = lab.cluster["c2"]
+        power.plug(1)
+        c2.stop()
+        switch_off(lab, 1)
+        start_on(c2, 2)
+        c2.in_log("n1 is off: c2 goes on alone", 60)
+        lab.client_reaches("n2", 60)
         switch_on(lab, 1)
         await_pair(lab)

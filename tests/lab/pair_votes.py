@@ -2,7 +2,7 @@
 import pathlib
 from typing import Any
 
-from lab import claim, wait_for
+from lab import claim, stays, wait_for
 from pair import GATEWAY, await_pair, form, lead, never_lapsed, pair_of, served_by_n1, start_client
 from scenario import scenario
 
@@ -29,19 +29,47 @@ def a_controller_that_stops_gives_up_its_vote(lab: Any) -> None:
     lab.client_reaches("n2", 60)
 
 
-@scenario(tier="slow", controllers=2, settle=False, seconds=25)
-def a_controller_whose_disk_fails_gives_up(lab: Any) -> None:
-    c1, c2 = form(lab).all
-    trigger = pathlib.Path(lab.path("bad"))
-    c1.stop()
-    c1.start_on_bad_disk(str(trigger))
+def prepare_disk(lab: Any, controller: Any) -> pathlib.Path:
+    """The disk is bad while the returned file exists."""
+    trigger = pathlib.Path(lab.path(f"bad-{controller.name}"))
+    controller.stop()
+    controller.start_on_bad_disk(str(trigger))
     await_pair(lab)
+    return trigger
+
+
+def lose_the_active_disk(lab: Any, trigger: pathlib.Path) -> None:
+    lead(lab, "c1")
     trigger.touch()
     lab.lab("break-service", 1)
     lab.client_reaches("n2", 60)
-    c2.in_log("all holders of addresses know of the takeover")
+    lab.cluster["c2"].in_log("all holders of addresses know of the takeover")
     trigger.unlink()
+    lab.cluster["c1"].in_log("the disk works again: restarting")
     await_pair(lab)
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=25)
+def a_controller_whose_disk_fails_gives_up(lab: Any) -> None:
+    lose_the_active_disk(lab, prepare_disk(lab, form(lab)["c1"]))
+
+
+@scenario(tier="slow", controllers=2, settle=False, shell=(1, 2), seconds=40)
+def a_hanging_disk_gives_way_only_to_one_that_works(lab: Any) -> None:
+    c1, c2 = form(lab).all
+    c1.env["EIO_HANGS"] = c2.env["EIO_HANGS"] = "1"
+    triggers = [prepare_disk(lab, c1), prepare_disk(lab, c2)]
+    lead(lab, "c1")
+    for trigger in triggers:
+        trigger.touch()
+    lab.lab("break-service", 2)  # This gives both something to write.
+    wait_for("both disks hang", lambda: c1.storage_ok() is False and c2.storage_ok() is False, 30)
+    stays("neither gives up", lambda: lab.has_address(1) and "leaving all decisions" not in c1.log() + c2.log(), 4)
+    for trigger in triggers:
+        trigger.unlink()
+    lab.lab("mend-service", 2)
+    await_pair(lab)
+    lose_the_active_disk(lab, triggers[0])
 
 
 @scenario(tier="slow", controllers=3, settle=False, shell=(1, 2), seconds=35)

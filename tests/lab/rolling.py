@@ -3,6 +3,7 @@ import json
 import os
 import subprocess
 import threading
+from typing import Any
 
 from gate import write
 from lab import VIP, LocalConnection, Tool, ask, claim, claim_released, wait_for
@@ -65,12 +66,12 @@ class Power(threading.Thread):
             raise self.error
 
 
-def start_on(controller, n):
+def start_on(controller: Any, n: int) -> None:
     """With the boot id of node n, as on one machine."""
     lab = controller.lab
     write(lab, n, "ephord", f"""#!/bin/sh
 exec unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \\
-    {lab.path(f"n{n}", "boot_id")} {lab.env["EPHORD"]} "$@"
+    {lab.path(f"n{n}", "boot_id")} {controller.env.get("EPHORD", lab.env["EPHORD"])} "$@"
 """, 0o755)
     controller.start(EPHORD=lab.path(f"n{n}", "ephord"))
 

@@ -1,6 +1,7 @@
 /* Fence devices as a tie-breaker: whether and when a controller switches the other machine off, and
  * what it accepts as the proof. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/fact_message.h"
 #include "tests/harness/harness.h"
 #include "tests/pair/pair_fixture.h"
 
@@ -97,6 +98,27 @@ TEST(each_restraint_prevents_the_power_off, .rows = COUNT_OF(restraints))
         ck_assert_str_eq(quorum.pair.problem, "");
     else
         ck_assert_msg(strstr(quorum.pair.problem, row->problem), "%s", quorum.pair.problem);
+}
+
+static const struct comeback {
+    bool switches_off;
+    bool has_booted, has_crashed, has_data, in_maintenance;
+} comebacks[] = {
+    {.switches_off = true},    {false, .has_booted = true},     {false, .has_crashed = true},
+    {false, .has_data = true}, {false, .in_maintenance = true},
+};
+
+TEST(without_its_vote_it_acts_only_after_a_mere_restart, .rows = COUNT_OF(comebacks))
+{
+    const struct comeback *row = &comebacks[_i];
+    roster_leave_alone(&world.members, world.controllers[OTHER].id, START_MS);
+    text_copy(quorum.roll.boot, sizeof(quorum.roll.boot), row->has_booted ? "new" : "old");
+    core_node(core, OWN)->boot = fact_digest("old");
+    core_node(core, OWN)->in_maintenance = row->in_maintenance;
+    core->controllers[OWN].is_stopping = !row->has_crashed;
+    core_service(core, 0)->active = core_vip(core, 0)->holder = OWN;
+    core_service(core, 0)->fencing = row->has_data ? FENCING_REQUIRED : FENCING_NONE;
+    ck_assert_int_eq(run_until_power_off(), row->switches_off ? SECOND_MS : NEVER_MS);
 }
 
 static struct {

@@ -280,6 +280,7 @@ static const struct sim_total gray_totals[] = {TOTAL(moves, true), TOTAL(trials,
 static const struct sim_total pair_totals[] = {TOTAL(lines, true),     TOTAL(unplugged, true),
                                                TOTAL(takeovers, true), TOTAL(pauses, true),
                                                TOTAL(moves, true),     TOTAL(live_ms, true)};
+static const struct sim_total votes_totals[] = {TOTAL(takeovers, true), TOTAL(live_ms, true)};
 static const struct sim_total fenced_totals[] = {TOTAL(fences, true), TOTAL(takeovers, true),
                                                  TOTAL(moves, true), TOTAL(live_ms, true)};
 static const struct sim_total forks_totals[] = {
@@ -327,7 +328,7 @@ static const struct sim_suite promises = {SUITE(promises, promises), .is_scripte
 static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &promises};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
                                         .next = &forks};
-static const struct sim_suite votes = {SUITE(votes, pair), .is_scripted = true, .next = &fenced};
+static const struct sim_suite votes = {SUITE(votes, votes), .is_scripted = true, .next = &fenced};
 static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &votes};
 static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted = true,
                                          .next = &pair};

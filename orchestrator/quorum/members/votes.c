@@ -95,7 +95,6 @@ static Ephor__Membership *give_vote(const struct quorum *q, size_t i, char text[
     m->members[i]->kind = m->members[i]->wanted;
     m->members[i]->is_set_aside = false;
     m->alone_wall_ms = 0;
-    m->may_be_kept = false;
     m->is_pair = is_fit_for_pair(q, m);
     m->marked_only = m->is_pair ? q->controller : 0;
     text_format(text, VOTES_TEXT_SIZE, "controller %s has caught up and votes now",

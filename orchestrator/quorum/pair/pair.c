@@ -181,7 +181,9 @@ static void keep(struct quorum *q, uint64_t term)
 void pair_work(struct quorum *q)
 {
     struct engine_status status;
-    if (!roster_is_pair_for(engine_members(q->engine), q->controller) || q->is_leading ||
+    const Ephor__Membership *m = engine_members(q->engine);
+    bool may_keep = roster_is_pair_for(m, q->controller);
+    if ((!may_keep && !pair_fence_lacks_vote(m, q->controller)) || q->is_leading ||
         q->resignation.has_given_up) {
         stop_keeping(q);
         return;
@@ -190,12 +192,12 @@ void pair_work(struct quorum *q)
     bool follows = status.leader != 0 && status.leader != q->controller;
     int64_t left_ms = follows ? status.contact_ms + q->fresh_ms - now_mono_ms() : 0;
     if (left_ms <= 0 && look_ahead(q))
-        keep(q, status.own_term);
+        keep(q, may_keep ? status.own_term : 0);
     else
         stop_keeping(q);
     if (left_ms > 0 && left_ms < q->fresh_ms / 2)
         timer_start(q->pair.timer, left_ms, 0);
-    else if (q->pair.is_leaderless && q->pair.term == 0 &&
+    else if (may_keep && q->pair.is_leaderless && q->pair.term == 0 &&
              (!q->pair.has_report || q->pair.holds_reached > 0))
         timer_start(q->pair.timer, q->fresh_ms / HURRY_PART, 0);
 }

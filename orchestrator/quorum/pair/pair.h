@@ -11,6 +11,7 @@
 #ifndef QUORUM_PAIR_PAIR_H
 #define QUORUM_PAIR_PAIR_H
 
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/quorum/pair/pair_beacons.h"
 
@@ -98,6 +99,14 @@ void pair_fence_cancel(struct quorum *q);
 bool pair_fence_can_work(const struct quorum *q);
 void pair_fence_on_reach(struct quorum *q, const Ephor__Reach *reach);
 
+/* Such a controller keeps no address, but may have to switch the sole voter off. */
+static inline bool pair_fence_lacks_vote(const Ephor__Membership *m, uint32_t controller)
+{
+    const Ephor__ClusterMember *partner = roster_partner(m, controller);
+    return m->fences && m->alone_wall_ms != 0 && partner != NULL &&
+           partner->kind == EPHOR__MEMBER_KIND__VOTER;
+}
+
 /* Returns false if the outcome belongs to an order of the core. */
 bool pair_fence_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
 
@@ -107,6 +116,8 @@ enum takeover_cause {
     TAKEOVER_BY_GATEWAY,  /* The other controller cannot have decided anything alone. */
     TAKEOVER_AS_STAND_IN, /* It may have, so this log may be stale. */
 };
+
+bool takeover_has_data(const struct core *core); /* of any service; true without a state */
 
 /* Goes on alone. Returns false if the log does not allow that now. */
 bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why);

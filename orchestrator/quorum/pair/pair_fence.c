@@ -8,6 +8,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/machine/controller_hosts.h"
+#include "orchestrator/machine/fact_message.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/peers/peers.h"
@@ -62,10 +63,11 @@ static bool find_machines(const struct quorum *q, struct machines *machines,
     const struct core *core = quorum_newest(q)->core;
     *machines = (struct machines){.own = {.member = NULL}};
     problem[0] = '\0';
-    if (!roster_is_pair_for(m, q->controller) || !m->fences || core == NULL)
+    if ((!roster_is_pair_for(m, q->controller) && !pair_fence_lacks_vote(m, q->controller)) ||
+        !m->fences || core == NULL)
         return false;
     for (size_t i = 0; i < m->n_members; i++)
-        if (m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
+        if (m->members[i]->id == q->controller || m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
             *(m->members[i]->id == q->controller ? &machines->own : &machines->other) =
                 (struct machine_of_pair){m->members[i], pair_find_node(core, m->members[i])};
     if (machines->own.member == NULL || machines->other.member == NULL ||
@@ -119,16 +121,30 @@ static bool is_held_by_operator(const struct core *core, const struct machines *
            decide_is_held(core, machines->other.node, NONE, NULL, &d);
 }
 
+/* Only ephord was restarted since it gave up its vote, so this machine was not fenced meanwhile. */
+static bool has_only_restarted(const struct quorum *q, const struct machines *machines)
+{
+    const struct core *core = quorum_newest(q)->core;
+    const struct node *node = core_node(core, machines->own.node);
+    return pair_fence_lacks_vote(engine_members(q->engine), q->controller) &&
+           core->controllers[q->seat - 1].is_stopping && node->boot != 0 &&
+           node->boot == fact_digest(q->roll.boot) && !node->in_maintenance &&
+           !shutdown_has_begun(node);
+}
+
 /* Returns why this controller leaves the other machine alone, or NULL. */
 static const char *find_restraint(const struct quorum *q, const struct machines *machines)
 {
     const struct core *core = quorum_newest(q)->core;
     uint32_t others = count_duties(core, machines->other.node);
-    if (!q->pair.fence.has_met)
+    bool is_back = has_only_restarted(q, machines);
+    if (is_back && takeover_has_data(core))
+        return "it may have newer data than this controller knows of";
+    if (!q->pair.fence.has_met && !is_back)
         return "this controller has not met the other one since its start";
     if (q->freeze.text[0] != '\0' || is_held_by_operator(core, machines))
         return "automatic actions are paused or frozen";
-    if (q->stop.has_begun || is_leaving(core, &machines->own))
+    if (q->stop.has_begun || (is_leaving(core, &machines->own) && !is_back))
         return "this machine is stopping or in maintenance";
     if (others == 0 &&
         (is_leaving(core, &machines->other) || count_duties(core, machines->own.node) == 0))
@@ -147,6 +163,7 @@ static int64_t wait_ms(const struct core *core, const struct machines *machines)
     uint32_t other = count_duties(core, machines->other.node);
     bool is_first =
         own != other ? own > other : machines->own.member->id < machines->other.member->id;
+    is_first &= machines->own.member->kind == EPHOR__MEMBER_KIND__VOTER;
     int64_t turn_ms = core->fence_after_ms > TURN_MIN_MS ? core->fence_after_ms : TURN_MIN_MS;
     return core->fence_after_ms + (is_first || is_leaving(core, &machines->other) ? 0 : turn_ms);
 }

@@ -19,7 +19,8 @@ struct takeover {
     struct quorum *quorum;
     Ephor__Origin origin;
     bool accepts_loss;
-    bool is_asked; /* The status process waits for the answer. */
+    bool may_be_kept; /* See Membership. */
+    bool is_asked;    /* The status process waits for the answer. */
     uint64_t sequence;
     char text[LINE_SIZE];
 };
@@ -66,7 +67,7 @@ static bool is_one_of_two(const struct quorum *q)
            (roster_voters(m) == 2 || m->alone_wall_ms != 0);
 }
 
-static bool has_data(const struct core *core)
+bool takeover_has_data(const struct core *core)
 {
     for (int32_t i = 0; core != NULL && i < core_service_count(core); i++)
         if (service_has_data(core, i))
@@ -77,7 +78,8 @@ static bool has_data(const struct core *core)
 static bool go_alone(struct quorum *q, struct takeover how, const char *why)
 {
     bool is_stale = how.origin == EPHOR__ORIGIN__ORIGIN_STALE;
-    if (!is_one_of_two(q) || q->pair.rival_term != 0 || (is_stale && !has_rules(q)))
+    if (!is_one_of_two(q) || q->resignation.has_given_up || q->pair.rival_term != 0 ||
+        (is_stale && !has_rules(q)))
         return false;
     struct takeover *takeover = malloc(sizeof(*takeover));
     Ephor__Membership *m = message_copy(engine_members(q->engine));
@@ -87,11 +89,12 @@ static bool go_alone(struct quorum *q, struct takeover how, const char *why)
     text_format(takeover->text, sizeof(takeover->text),
                 "%s goes on alone; %s rejoins by itself when it is back%s", q->controller_name,
                 roster_partner(m, q->controller)->name,
-                is_stale && !how.accepts_loss && has_data(quorum_newest(q)->core)
+                is_stale && !how.accepts_loss && takeover_has_data(quorum_newest(q)->core)
                     ? "; it may know of newer data, so services with data wait for it, or for "
                       "'ephorctl cluster takeover --accept-loss'"
                     : "");
     roster_leave_alone(m, q->controller, now_wall_ms());
+    m->may_be_kept = how.may_be_kept;
     takeover_stamp(q, m, how.origin);
     bool has_begun = engine_go_alone(q->engine, m, on_alone, takeover);
     if (has_begun)
@@ -186,17 +189,22 @@ bool takeover_begin(struct quorum *q, enum takeover_cause cause, const char *why
     Ephor__Origin origin = cause == TAKEOVER_AS_STAND_IN  ? EPHOR__ORIGIN__ORIGIN_STALE
                            : cause == TAKEOVER_BY_GATEWAY ? EPHOR__ORIGIN__ORIGIN_PRESUMED
                                                           : EPHOR__ORIGIN__ORIGIN_CONFIRMED;
-    return go_alone(q, (struct takeover){.origin = origin}, why);
+    bool may_be_kept =
+        cause == TAKEOVER_BY_CONSENT && engine_members(q->engine)->gateway[0] == '\0';
+    return go_alone(q, (struct takeover){.origin = origin, .may_be_kept = may_be_kept}, why);
 }
 
 static void take_over_by_fence(struct quorum *q)
 {
     char why[LINE_SIZE];
+    const Ephor__Membership *m = engine_members(q->engine);
+    bool is_stale = pair_fence_lacks_vote(m, q->controller);
     if (q->pair.fence.proof[0] == '\0' || !q->pair.is_leaderless ||
-        !roster_is_pair_for(engine_members(q->engine), q->controller))
+        (!roster_is_pair_for(m, q->controller) && !is_stale))
         return;
     text_format(why, sizeof(why), "%s is off", q->pair.fence.node);
-    go_alone(q, (struct takeover){.origin = EPHOR__ORIGIN__ORIGIN_CONFIRMED}, why);
+    Ephor__Origin origin = is_stale ? EPHOR__ORIGIN__ORIGIN_STALE : EPHOR__ORIGIN__ORIGIN_CONFIRMED;
+    go_alone(q, (struct takeover){.origin = origin}, why);
 }
 
 void takeover_work(struct quorum *q)

@@ -75,7 +75,8 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
 {
     struct engine_status status;
     lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
-    if (!roster_is_pair_for(engine_members(q->engine), q->controller))
+    if (!roster_is_pair_for(engine_members(q->engine), q->controller) &&
+        !(q->pair.is_leaderless && q->pair.term == 0))
         return;
     engine_status(q->engine, &status);
     if (q->pair.is_leaderless) {
