@@ -119,7 +119,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     if (is_over)
         nodes_follow(actor);
     if (lead->reconnect)
-        nodes_reconnect(actor);
+        nodes_hurry(actor);
     if (lead->rules > actor->rules && actor->rules > 0) { /* older rules did not keep all of it */
         nodes_report(actor);
         readiness_restart(actor);
@@ -181,6 +181,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         on_orders(actor, m->orders);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ROLL_ORDERS)
         roll_commands_take(actor, m->roll_orders);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_HOSTS_RETURNED)
+        nodes_hurry(actor);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ROLES)
         agent_roles_take(actor, m->roles);
     else if (m->body_case == EPHOR__MESSAGE__BODY_ADOPTED)

@@ -15,6 +15,8 @@ enum {
     BACK_OFF_MAX_MS = 5000,
     STEADY_MS = 5000,   /* a session that had lasted for so long */
     REFUSED_MS = 10000, /* after a refused login, see on_ssh_close */
+    DIAL_MS = 20,       /* A younger attempt has begun after the return. */
+    RETRANSMISSION_MS = 200,
 };
 
 void node_close_session(struct actor_node *node)
@@ -52,4 +54,27 @@ void node_lost(struct actor_node *node, const char *why)
     node->back_off_ms = node->back_off_ms == 0 ? NODE_BACK_OFF_MIN_MS : node->back_off_ms * 2;
     if (node->back_off_ms > BACK_OFF_MAX_MS)
         node->back_off_ms = BACK_OFF_MAX_MS;
+}
+
+/* A login that has got through is left alone, and so is an open session, which may run commands.
+ * Other sessions would wait for up to seconds until TCP repeats their question. */
+static bool is_held_up(const struct actor_node *node)
+{
+    if (node->phase == NODE_CONNECTING)
+        return ssh_is_dialing(node->ssh) && now_mono_ms() - node->login_ms >= DIAL_MS;
+    if (node->phase == NODE_WARM || node->phase == NODE_ASKING)
+        return node->sent_ms > 0 && now_mono_ms() - node->sent_ms >= RETRANSMISSION_MS;
+    return node->phase == NODE_WAITING;
+}
+
+void nodes_hurry(struct actor *actor)
+{
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        if (node->duty != DUTY_ADDRESSES || node->is_local || node->refusal[0] != '\0' ||
+            !is_held_up(node))
+            continue;
+        node_close_session(node);
+        node->back_off_ms = NODE_BACK_OFF_MIN_MS;
+        timer_start(node->retry, 0, 0);
+    }
 }

@@ -11,6 +11,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/canaries.h"
+#include "orchestrator/checker/host_watch.h"
 #include "orchestrator/checker/jobs.h"
 #include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
@@ -46,6 +47,7 @@ struct checker {
     size_t secrets_size;
     struct canaries *canaries;     /* NULL: another checker's business */
     struct link_probe *link_probe; /* NULL while it stops */
+    struct host_watch *host_watch; /* NULL while it stops */
     struct timer *beat, *end;
     int64_t beat_ms; /* when it came last */
     uint32_t beats;
@@ -88,6 +90,12 @@ static void on_link_probed(void *data, Ephor__LinkProbed *result)
 {
     struct checker *checker = data;
     link_send(checker->quorum, MESSAGE_OF(LINK_PROBED, link_probed, result), -1);
+}
+
+static void on_hosts_returned(void *data, Ephor__Hosts *returned)
+{
+    struct checker *checker = data;
+    link_send(checker->quorum, MESSAGE_OF(HOSTS_RETURNED, hosts_returned, returned), -1);
 }
 
 /* This covers all nodes, because any check may be assigned to this controller later. */
@@ -143,6 +151,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         jobs_take_trends(&checker->jobs, m->forecasts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBE && checker->link_probe != NULL)
         link_probe_start(checker->link_probe, m->link_probe);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_WATCH_HOSTS && checker->host_watch != NULL)
+        host_watch_ask(checker->host_watch, m->watch_hosts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSED)
         reporter_on_proposed(&checker->reporter, m->proposed->sequence, m->proposed->err);
 }
@@ -355,8 +365,10 @@ static int on_start(void *data, struct process *process, const Ephor__Setup *set
         checker->canaries = canaries_new(&checker->jobs.context);
     checker->link_probe =
         link_probe_new(loop, checker->jobs.context.neighbours, on_link_probed, checker);
+    checker->host_watch =
+        host_watch_new(loop, checker->jobs.context.neighbours, on_hosts_returned, checker);
     if (checker->beat == NULL || checker->end == NULL || checker->link_probe == NULL ||
-        (setup->checker_index == 0 && checker->canaries == NULL))
+        checker->host_watch == NULL || (setup->checker_index == 0 && checker->canaries == NULL))
         return err_set(e, ERR_NOMEM, "start the checker: %s", err_text(ERR_NOMEM));
     timer_set_slack(checker->beat, BEAT_MS / 8);
     timer_start(checker->beat, BEAT_MS, BEAT_MS);
@@ -389,6 +401,8 @@ static void on_stop(void *data)
     checker->canaries = NULL;
     link_probe_free(checker->link_probe);
     checker->link_probe = NULL;
+    host_watch_free(checker->host_watch);
+    checker->host_watch = NULL;
     jobs_stop(&checker->jobs, on_drained, checker);
 }
 

@@ -18,6 +18,7 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/urgency.c orchestrator/checker/urgency.h \
 	orchestrator/checker/shared_checks.c orchestrator/checker/shared_checks.h \
 	orchestrator/checker/jobs_passive.c \
+	orchestrator/checker/host_watch.c orchestrator/checker/host_watch.h \
 	orchestrator/checker/link_probe.c orchestrator/checker/link_probe.h \
 	orchestrator/checker/reporter.c orchestrator/checker/reporter.h \
 	orchestrator/checker/schedule.c orchestrator/checker/schedule.h

@@ -7,6 +7,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/connectivity_report.c orchestrator/quorum/connectivity_report.h \
 	orchestrator/quorum/fast_timing.c orchestrator/quorum/fast_timing.h \
 	orchestrator/quorum/freeze.c orchestrator/quorum/freeze.h \
+	orchestrator/quorum/outage_watch.c orchestrator/quorum/outage_watch.h \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/leader_change.h \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/leader_handover.h \
 	orchestrator/quorum/linearizable_reads.c orchestrator/quorum/linearizable_reads.h \

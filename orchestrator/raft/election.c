@@ -120,6 +120,20 @@ void election_tick(struct raft *raft, struct raft_update *update)
     count_vote_of(raft, update, raft->params.id);
 }
 
+/* The candidate that has just received this server's vote gets the time to use it. */
+static bool has_heard_lately(const struct raft *raft)
+{
+    int64_t heard_ms = raft->received_ms > raft->voted_ms ? raft->received_ms : raft->voted_ms;
+    return raft->now_ms < heard_ms + election_patience_ms(raft);
+}
+
+void election_retry(struct raft *raft, struct raft_update *update)
+{
+    if (raft->leader == 0 && raft->role != RAFT_CANDIDATE && !membership_is_witness(raft) &&
+        !has_heard_lately(raft))
+        election_tick(raft, update);
+}
+
 void election_on_timeout_now(struct raft *raft, struct raft_update *update,
                              const struct raft_message *m)
 {
@@ -136,13 +150,11 @@ static bool has_missed_takeover(const struct raft *raft)
            raft->term > log_terms_last_term(raft) + RAFT_ALONE_TERMS;
 }
 
-/* The candidate that has just received this server's vote gets the time to use it. Of leaders,
- * only a sole voter stands, since it wins at once. */
+/* Of leaders, only a sole voter stands, since it wins at once. */
 void election_stand(struct raft *raft, struct raft_update *update, uint64_t above)
 {
-    int64_t heard_ms = raft->received_ms > raft->voted_ms ? raft->received_ms : raft->voted_ms;
-    bool is_waiting = raft->role == RAFT_FOLLOWER && raft->voted_for != raft->params.id &&
-                      raft->now_ms < heard_ms + election_patience_ms(raft);
+    bool is_waiting =
+        raft->role == RAFT_FOLLOWER && raft->voted_for != raft->params.id && has_heard_lately(raft);
     bool outbids = above >= raft->term && membership_quorum(&raft->config.membership) == 1;
     if ((raft->role == RAFT_LEADER && !outbids) || is_waiting || !may_campaign(raft) ||
         has_missed_takeover(raft))
@@ -205,6 +217,13 @@ void election_on_prevote(struct raft *raft, struct raft_update *update,
         return;
     answer->granted = granted;
     answer->term = granted ? m->term : raft->term; /* a refusal tells the term to catch up with */
+    if (raft->role != RAFT_PRECANDIDATE)
+        return;
+    /* When the network returns, all ask at once. The lower id goes on, or the votes would split. */
+    if (granted && m->from < raft->params.id)
+        election_follow(raft, update, raft->term, 0);
+    else if (!is_complete(raft, m)) /* That server cannot win, but it is reachable now. */
+        ask(raft, update, RAFT_PREVOTE);
 }
 
 /* m->term is this server's term by now. */

@@ -7,6 +7,9 @@
 /* The timeout is over. */
 void election_tick(struct raft *raft, struct raft_update *update);
 
+/* What has kept this server from being elected may be over, so it asks without a new timeout. */
+void election_retry(struct raft *raft, struct raft_update *update);
+
 /* Campaign at once, on behalf of the leader (§3.10). */
 void election_on_timeout_now(struct raft *raft, struct raft_update *update,
                              const struct raft_message *m);

@@ -212,6 +212,7 @@ static void on_persisted(struct raft *raft, struct raft_update *update,
 static void on_connected(struct raft *raft, struct raft_update *update, uint32_t peer)
 {
     uint32_t i = membership_find(&raft->config.membership, peer);
+    election_retry(raft, update);
     if (raft->role != RAFT_LEADER || i == NOT_A_MEMBER || peer == raft->params.id)
         return;
     progress_probe(&raft->progress[i]);

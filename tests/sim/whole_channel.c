@@ -51,7 +51,7 @@ struct ssh {
     void *data;
     int64_t timeout_ms;
     bool is_open; /* the actor has it */
-    bool is_ready, is_broken;
+    bool is_dialing, is_ready, is_broken;
     struct channel *channels[CHANNELS_MAX];
     uint32_t channel_count;
 };
@@ -280,6 +280,7 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     ssh->is_open = true;
     bool answers =
         !is_cut(ssh, true) && !is_cut(ssh, false) && !ssh->node->is_down && !ssh->node->is_paused;
+    ssh->is_dialing = !answers;
     int64_t delay_us = answers ? 8 * path_us(ssh) : params->timeout_ms * 1000;
     whole_call_in(process->whole, delay_us, process, NULL, on_connect, ssh);
     return ssh;
@@ -290,6 +291,11 @@ bool ssh_was_unanswered(const struct ssh *ssh)
 {
     (void)ssh;
     return false;
+}
+
+bool ssh_is_dialing(const struct ssh *ssh)
+{
+    return ssh->is_dialing;
 }
 
 void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)

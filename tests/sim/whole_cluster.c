@@ -2,6 +2,7 @@
  * promises, over a network that is cut as that of the core is. What is lost on a link breaks the
  * link; once it is made anew, both ends know. */
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/outage_watch.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/quorum/members/engine_request.h"
@@ -253,6 +254,17 @@ int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const v
     (void)bytes;
     (void)size;
     return ERR_AGAIN;
+}
+
+/* The simulated checker watches no hosts, so the back-offs alone have to end each outage. */
+void outage_watch_work(struct quorum *q)
+{
+    (void)q;
+}
+
+void outage_watch_on_returned(struct quorum *q, Ephor__Hosts *returned)
+{
+    (void)q, (void)returned;
 }
 
 const char *mesh_boot(const struct mesh *mesh, uint32_t id)

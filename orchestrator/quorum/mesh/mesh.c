@@ -163,6 +163,13 @@ void mesh_set_cluster(struct mesh *mesh, uint64_t cluster)
     mesh->params.cluster = cluster;
 }
 
+void mesh_hurry(struct mesh *mesh, const char *host)
+{
+    for (uint32_t i = 0; i < mesh->peer_count; i++)
+        for (int c = 0; c < MESH_CHANNELS && strcmp(mesh->peers[i]->host, host) == 0; c++)
+            mesh_outbound_hurry(mesh->peers[i]->out[c]);
+}
+
 int mesh_send(struct mesh *mesh, uint32_t id, enum mesh_channel channel, const void *bytes,
               size_t size)
 {

@@ -6,6 +6,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/quorum/mesh/mesh.h"
+#include "orchestrator/quorum/mesh/mesh_connect.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,7 @@ static void let_in(struct inbound *in, const Ephor__Hello *hello)
         in->from = id;
         in->run = hello->run;
         drop_other_runs(in);
+        mesh_outbound_wake(peer->out[in->channel]);
         mesh_note_certificate(peer, tls_link_peer(in->link));
         text_sanitize(peer->version, sizeof(peer->version), hello->version, strlen(hello->version));
         text_sanitize(peer->boot, sizeof(peer->boot), hello->boot, strlen(hello->boot));

@@ -72,9 +72,7 @@ static void report_loss(const struct outbound *out, const char *reason)
     else if (is_current(out))
         log_info("peer", "no link to %s at %s yet: %s", out->peer->name, out->peer->host, reason);
     else
-        log_warning("peer",
-                    "the %s link to %s could not be renewed with the new certificate, the old one "
-                    "stays: %s",
+        log_warning("peer", "the %s link to %s could not be renewed, the old one stays: %s",
                     channel, out->peer->name, reason);
 }
 
@@ -206,4 +204,17 @@ void mesh_outbound_renew(struct outbound *out)
     out->link = NULL;
     out->delay_ms = RETRY_MIN_MS;
     timer_start(out->retry, 0, 0);
+}
+
+void mesh_outbound_hurry(struct outbound *out)
+{
+    enum { NEW_MS = 200 }; /* TCP has not backed off on a younger link. */
+    if (out != NULL && (!out->is_welcomed || now_mono_ms() - out->welcomed_ms >= NEW_MS))
+        mesh_outbound_renew(out);
+}
+
+void mesh_outbound_wake(struct outbound *out)
+{
+    if (out != NULL && out->link == NULL)
+        timer_start(out->retry, 0, 0);
 }

@@ -80,6 +80,7 @@ int message_check_permission(const struct callers *callers, Ephor__Role role,
         may = kind == EPHOR__FACT__BODY_OPINIONS ||
               m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE ||
               m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBED ||
+              m->body_case == EPHOR__MESSAGE__BODY_HOSTS_RETURNED ||
               m->body_case == EPHOR__MESSAGE__BODY_RELAYED_RESULTS;
     else if (role == EPHOR__ROLE__ACTOR)
         may = kind == EPHOR__FACT__BODY_OUTCOME || kind == EPHOR__FACT__BODY_REACH ||

@@ -6,6 +6,7 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/outage_watch.h"
 #include "orchestrator/quorum/peers/message_permissions.h"
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/peers/relay.h"
@@ -150,6 +151,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         take_lead_heard(peer->quorum, m->lead_heard);
     if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBED)
         take_link_probed(peer->quorum, m->link_probed);
+    if (m->body_case == EPHOR__MESSAGE__BODY_HOSTS_RETURNED)
+        outage_watch_on_returned(peer->quorum, m->hosts_returned);
     if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT)
         login_tests_on_actor(peer->quorum, m->login_result);
     if (m->body_case == EPHOR__MESSAGE__BODY_PROPOSE)

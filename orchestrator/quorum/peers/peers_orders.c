@@ -179,6 +179,14 @@ static void fill_partners(struct due_order *due, const struct core *core, const 
         due->partners[i] = core_node(core, vip->partners[i])->name;
 }
 
+/* The core doubts an address that a new leader puts back, because the log may be from a backup. It
+ * is not if this process has followed it for a while, and clients then need not wait for a probe. */
+static bool needs_probe(const struct quorum *q, const struct vip *vip)
+{
+    bool is_put_back = vip->put_backs.count > 0 && vip->denied_ms == 0;
+    return !vip->is_proven && !(is_put_back && q->led_ms >= LEADER_NEW_MS);
+}
+
 static void add_order(void *data, const struct order *order)
 {
     struct order_list *list = data;
@@ -208,7 +216,7 @@ static void add_order(void *data, const struct order *order)
         to->keep = order->kind == ORDER_HOLD && vip->granted_lease_ms == 0;
         to->acquire = order->acquire;
         to->missed = order->is_missed;
-        to->probe = order->acquire && !vip->is_proven;
+        to->probe = order->acquire && needs_probe(list->quorum, vip);
         to->strict = order->is_strict || (order->kind == ORDER_RELEASE &&
                                           engine_members(list->quorum->engine)->may_be_kept);
         fill_partners(&list->orders[list->count - 1], core, vip);

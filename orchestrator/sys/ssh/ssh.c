@@ -409,6 +409,11 @@ bool ssh_was_unanswered(const struct ssh *ssh)
     return ssh->was_unanswered;
 }
 
+bool ssh_is_dialing(const struct ssh *ssh)
+{
+    return ssh->phase <= SSH_CONNECTING;
+}
+
 void ssh_addresses(const struct ssh *ssh, char *node, char *own, size_t size)
 {
     format_end(ssh->fd, true, node, size);
