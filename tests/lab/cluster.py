@@ -40,11 +40,14 @@ class Controller:
             f.write(f'#!/bin/sh\nexec nsenter --net=/run/netns/{self.lab.ns(f"n{n}")} {self.lab.env["EPHORD"]} "$@"\n')
         os.chmod(f.name, 0o755)
 
+    def bad_disk_env(self, trigger):
+        """With this environment it can neither write nor sync its log while the file `trigger` exists."""
+        return dict(LD_PRELOAD=os.path.join(self.lab.build, "tests/lab/eio.so"),
+                    EIO_IN=os.path.join(self.home, "state"), EIO_WHILE=trigger,
+                    ASAN_OPTIONS=self.lab.env["ASAN_OPTIONS"] + ":verify_asan_link_order=0")
+
     def start_on_bad_disk(self, trigger):
-        """Start it so that it can neither write nor sync its log while the file `trigger` is."""
-        self.start(LD_PRELOAD=os.path.join(self.lab.build, "tests/lab/eio.so"),
-                   EIO_IN=os.path.join(self.home, "state"), EIO_WHILE=trigger,
-                   ASAN_OPTIONS=self.lab.env["ASAN_OPTIONS"] + ":verify_asan_link_order=0")
+        self.start(**self.bad_disk_env(trigger))
 
     def storage_ok(self):
         return self.cluster().get("log", {}).get("storage_ok")

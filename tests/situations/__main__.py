@@ -22,7 +22,7 @@ import needs  # noqa: E402
 from outcome import EXIT_LATE, on_uncaught  # noqa: E402
 from result import exit_late, exit_skipped, result_add  # noqa: E402
 from situations.contenders import CONTENDERS  # noqa: E402
-from situations.scores import Message, Request, Score, compute_score, judge  # noqa: E402
+from situations.scores import Message, Request, Score, compute_score, judge_tool  # noqa: E402
 from situations.situation import Situation  # noqa: E402
 from situations.table import GROUPS  # noqa: E402
 from situations.world import World  # noqa: E402
@@ -33,7 +33,7 @@ PROCESSORS = len(os.sched_getaffinity(0))
 START_GAP_S = 4 / PROCESSORS  # A lab needs the processor mostly while it starts.
 OVERHEAD_MAX_S = 300
 DELAY_MAX_S = 0.2
-COLUMNS = {"situation": "<22", "tool": "<10", "lost s": ">6", "longest s": ">9", "failed %": ">8", "restarts": ">8",
+COLUMNS = {"situation": "<23", "tool": "<10", "lost s": ">6", "longest s": ">9", "failed %": ">8", "restarts": ">8",
            "moves": ">5", "mails": ">5", "pages": ">5", "remarks": ""}
 
 
@@ -58,14 +58,16 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
     folder, world = folder_of(build, row, tool), World(build, row, CONTENDERS[tool])
     try:
         world.prepare()
-        print(f"the fault begins at {time.strftime('%T')}")
         requests, messages = world.play()
     finally:
         for log in (*world.path().glob("*.log"), *world.path().glob("*/keepalived.log")):
             shutil.copy(log, folder / "-".join(log.relative_to(world.path()).parts))
     print_records(requests, messages)
+    for at in world.holders.doubles:
+        print(f"{at - world.began:6.1f} s: two holders")
     problems = [message for message in messages if not world.contender.is_recovery(message)]
-    score = compute_score(row, requests, world.count_restarts(), problems)
+    score = compute_score(row, requests, world.count_restarts(), problems)._replace(
+        two_holders_s=len(world.holders.doubles) * world.holders.PERIOD_S)
     (folder / "score.json").write_text(json.dumps({**score._asdict(), "delay_s": world.client.longest_delay_s}))
 
 
@@ -74,6 +76,7 @@ def read_outcome(folder: pathlib.Path) -> Outcome:
     fields["messages"] = [Message(*message) for message in fields["messages"]]
     delay_s = fields.pop("delay_s")
     return Outcome(Score(**fields), ["stays down"] * fields["stays_down"] +
+                   [f"two holders for {fields['two_holders_s']:.2f} s"] * (fields["two_holders_s"] > 0) +
                    [f"this machine stalled for {delay_s:.1f} s"] * (delay_s > DELAY_MAX_S))
 
 
@@ -83,7 +86,7 @@ def play(build: str, row: Situation, tool: str, starting: threading.Lock) -> Out
     folder.mkdir(parents=True)
     with starting:
         time.sleep(START_GAP_S)
-    command = [str(HERE.parent / "lab/contained.sh"), str(os.getpid()), sys.executable, str(HERE), "--inside",
+    command = [str(HERE.parent / "lab/contained.sh"), str(os.getpid()), sys.executable, "-u", str(HERE), "--inside",
                "--build", build, row.name, "--tools", tool]
     with open(folder / "run.log", "wb") as log:
         try:
@@ -116,9 +119,10 @@ class Table:
 
     def add(self, row: Situation, outcomes: dict[str, Outcome]) -> None:
         scores = {tool: outcome.score for tool, outcome in outcomes.items() if outcome.score}
-        if row.is_judged and scores.keys() >= {"ephor", "fixed"}:
-            self.misses[row.name] = judge(row, scores["ephor"], scores["fixed"])
-            outcomes["ephor"].remarks.extend(f"MISSED: {miss}" for miss in self.misses[row.name])
+        for tool in scores:
+            if (misses := judge_tool(row, tool, scores)) is not None:
+                self.misses.setdefault(row.name, []).extend(misses)
+                outcomes[tool].remarks.extend(f"MISSED: {miss}" for miss in misses)
         for tool, outcome in outcomes.items():
             print_outcome(row, tool, outcome)
             if outcome.score:
@@ -147,7 +151,7 @@ def parse_arguments() -> argparse.Namespace:
     names = " ".join(f"Group {group}: {', '.join(row.name for row in rows)}." for group, rows in GROUPS.items())
     parser = argparse.ArgumentParser(prog="tests/situations", description=__doc__, epilog=names)
     parser.add_argument("patterns", nargs="*", metavar="ROW", help="a situation, a group, or a pattern like 'stall*'")
-    parser.add_argument("--tools", nargs="*", choices=CONTENDERS, help="all by default; judging needs ephor and fixed")
+    parser.add_argument("--tools", nargs="*", choices=CONTENDERS, help="by default all that a row has")
     parser.add_argument("--jobs", type=int, default=9 * PROCESSORS, help="labs side by side (9 for each processor)")
     parser.add_argument("--build", default="build", help="the build folder")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
@@ -177,7 +181,7 @@ def main() -> None:
     table, starting = Table(), threading.Lock()
     with multiprocessing.pool.ThreadPool(args.jobs) as pool:
         pending = [(row, {tool: pool.apply_async(play, (args.build, row, tool, starting))
-                          for tool in tools if tool != "pair" or row.has_pair}) for row in args.rows.values()]
+                          for tool in tools if tool in row.tools}) for row in args.rows.values()]
         for row, labs in pending:
             table.add(row, {tool: lab.get() for tool, lab in labs.items()})
     table.conclude()

@@ -1,7 +1,7 @@
 """The web application and its service script: application.py FOLDER start|stop|restart
 
 Files in the folder impair it. "errors" has the share of requests that fail, "delay" the seconds before an answer, and
-"backend" the address of a server that it needs. With "broken" it cannot start."""
+"backend" the address of a server that it needs. With "broken" it cannot start, and with "quick" it starts at once."""
 import contextlib
 import os
 import random
@@ -43,7 +43,7 @@ def answer(connection: socket.socket) -> None:
 
 def start() -> None:
     """Returns when a child accepts connections."""
-    time.sleep(START_S)
+    time.sleep(0 if read("quick") else START_S)
     if read("broken"):
         sys.exit("the application cannot start")
     listener = socket.create_server(("", 80))

@@ -2,13 +2,14 @@
 same timeout, and send mail to the same server."""
 import json
 import pathlib
+from typing import Any
 
 import pair
 from cluster import Cluster
-from lab import wait_for
+from lab import TOP, wait_for
 from situations.scores import Message
 from situations.witnesses import PAGER_PORT
-from situations.world import ADDRESSES, APPLICATION, NODES, VIP, Contender
+from situations.world import ADDRESSES, APPLICATION, VIP, Contender, World
 
 # The checks are those that "ephorctl setup" writes. All limits and delays have their defaults.
 POLICY = """
@@ -20,7 +21,7 @@ checks : {{
 vips : {{ web : {{ address = "{vip}"; interface = "eth0"; }}; }};
 services : {{
     web : {{
-        members = ( {{ node = "n1"; priority = 100; }}, {{ node = "n2"; priority = 95; }} );
+        members = ( {members} );
         checks = [ "http" ]; vips = [ "web" ]; restart = {restart};
     }};
     {services}
@@ -33,6 +34,7 @@ receivers : {{
 
 # With a weight, the address stays when the script fails on both nodes. With equal priorities, it does not move back
 # to a repaired node. It is announced as often as Ephor checks which machine answers for it, and after a partition.
+# Rows without a repair compare speed, so they have no weight: a node with a failed script then resigns at once.
 KEEPALIVED = """
 global_defs {{
     router_id {node}
@@ -54,13 +56,14 @@ vrrp_script web {{
     timeout 3
     fall 2
     rise 2
-    weight -50
+    weight {weight}
 }}
 vrrp_instance web {{
     state BACKUP
     interface eth0
     virtual_router_id 51
     priority 100
+    {preemption}
     advert_int 1
     smtp_alert
     virtual_ipaddress {{
@@ -81,7 +84,7 @@ class Ephor(Contender):
         self.cluster = self.lab.cluster = Cluster(self.lab, self.controllers)
         self.configure(80)
         known_hosts = self.world.path("known_hosts")
-        for node in NODES:
+        for node in self.world.nodes:
             known_hosts.write_text(known_hosts.read_text().replace(ADDRESSES[node], f"{ADDRESSES[node]},{node}.test"))
         self.form()
         wait_for("web is on n1, and n2 is fit", self.is_ready, every=0.5)
@@ -90,8 +93,10 @@ class Ephor(Contender):
         row = self.world.row
         policy = POLICY.format(
             nodes=" ".join(f'{host} : {{ address = "{ADDRESSES[host]}"; '
-                           f'transport = "{"ssh" if host in NODES else "none"}"; }};'
-                           for host in (*NODES, *row.hosts, *row.servers)),
+                           f'transport = "{"ssh" if host in self.world.nodes else "none"}"; }};'
+                           for host in (*self.world.nodes, *row.hosts, *row.servers)),
+            members=", ".join(f'{{ node = "{node}"; priority = {100 - 5 * i}; }}'
+                              for i, node in enumerate(self.world.nodes)),
             services=" ".join(f'{name} : {{ mode = "observe"; members = ( {{ node = "{host}"; }} ); '
                               'checks = [ "http" ]; };' for name, host in zip(row.services, row.servers)),
             restart=json.dumps([*APPLICATION, "/run/node", "restart"]), port="" if port == 80 else f":{port}",
@@ -124,18 +129,41 @@ class Ephor(Contender):
 
 
 class Pair(Ephor):
-    """Each node is a controller, and the gateway breaks ties. The controller of n1 leads."""
-    controllers = 2
+    """Each of the two or three nodes is a controller, and the gateway breaks ties. The controller of n1 leads."""
+
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self.controllers = len(world.nodes)
+
+    def controller(self, node: str) -> Any:
+        return self.cluster[f"c{node[1:]}"]
 
     def form(self) -> None:
-        pair.form(self.lab, pair.GATEWAY)
-        pair.lead(self.lab, "c1")
+        self.lab.edit_all(("local : {", f'local : {{ canaries = [ "{pair.GATEWAY}" ];'))
+        for node in self.world.nodes:
+            self.controller(node).move_to_node(node[1:])
+            self.controller(node).env.update(self.controller(node).bad_disk_env(self.lab.path(node, "bad-disk")))
+        self.cluster.form()
+        first = self.controller("n1")
+        if self.world.row.has_gateway:
+            first.ctl("cluster", "tie-breaker", pair.GATEWAY)
+        self.cluster.service_is("n1")
+        if self.controllers == 2:
+            pair.lead(self.lab, first.name)
 
     def boot(self, node: str) -> None:
-        self.cluster[f"c{node[1:]}"].start()
+        self.controller(node).start()
+
+    def hand_over(self, node: str) -> None:
+        self.lab.lab("on", node[1:], "sh", f"{TOP}/etc/systemd/handover.sh", "leave")
+
+    def stop(self, node: str) -> None:
+        if self.controller(node).process:
+            self.controller(node).stop()
 
     def lose_power(self, node: str) -> None:
-        self.cluster[f"c{node[1:]}"].kill()
+        if self.controller(node).process:
+            self.controller(node).kill()
 
 
 class Keepalived(Contender):
@@ -143,22 +171,29 @@ class Keepalived(Contender):
         self.configure(80)
         self.boot("n1")
         wait_for("n1 has the address", lambda: self.world.client.request().is_served, every=0.5)
-        self.boot("n2")
-        wait_for("both nodes have sent mail", lambda: all(
-            any(node in mail.subject for mail in self.world.mail.messages) for node in NODES), every=0.5)
+        for node in self.world.nodes[1:]:
+            self.boot(node)
+        wait_for("all nodes have sent mail", lambda: all(
+            any(node in mail.subject for mail in self.world.mail.messages) for node in self.world.nodes), every=0.5)
 
     def configure(self, port: int) -> None:
-        for node in NODES:
+        weight, preemption = (-50, "") if self.world.row.is_repaired else (0, "nopreempt")
+        for node in self.world.nodes:
             self.world.path(node, "keepalived.conf").write_text(
-                KEEPALIVED.format(node=node, address=ADDRESSES[node], port=port, vip=VIP, receiver=ADDRESSES["cli"]))
+                KEEPALIVED.format(node=node, address=ADDRESSES[node], port=port, vip=VIP, receiver=ADDRESSES["cli"],
+                                  weight=weight, preemption=preemption))
 
     def boot(self, node: str) -> None:
         self.lab.lab("on", node[1:], "sh", "-c", "keepalived --use-file=/run/node/keepalived.conf --vrrp --dont-fork "
                      "--log-console --no-syslog --pid=/run/keepalived.pid >>/run/node/keepalived.log 2>&1 </dev/null &")
 
+    def stop(self, node: str) -> None:
+        self.lab.lab("on", node[1:], "sh", "-c", "pid=/run/keepalived.pid; [ ! -e $pid ] || kill $(cat $pid); "
+                     "while [ -e $pid ]; do sleep 0.05; done")
+
     def check_port(self, port: int) -> None:
         self.configure(port)
-        for node in NODES:
+        for node in self.world.nodes:
             self.lab.lab("on", node[1:], "sh", "-c", "kill -HUP $(cat /run/keepalived.pid)")
 
     def is_recovery(self, message: Message) -> bool:

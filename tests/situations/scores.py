@@ -3,12 +3,19 @@ beginning of the fault."""
 import itertools
 import math
 import re
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from situations.situation import Situation
+from situations.situation import Goal, Situation
 
 PERIOD_S = 0.1  # The client begins one request in each period.
 COSTLY_SHARE = 0.1
+SLOWER_MAX_S = 1  # than Keepalived
+DOWN_MAX_S = 10  # while Keepalived serves and the gateway answers
+STEADY_S = 1  # Less service than this does not end such an outage.
+YIELD_MAX_S = 1  # After two sides have served apart, both may answer for so long.
+
+Span = tuple[float, float]
 
 
 class Request(NamedTuple):
@@ -34,6 +41,8 @@ class Score(NamedTuple):
     restarts: int
     moves: int
     messages: list[Message]  # Without recoveries.
+    gaps: Sequence[Span] = ()  # The outages; the last one has no end if it stays down.
+    two_holders_s: float = 0
 
     def sent_to(self, receiver: str) -> list[Message]:
         return [message for message in self.messages if message.receiver == receiver]
@@ -45,6 +54,11 @@ def count_moves(requests: list[Request]) -> int:
     return sum(a.node != b.node and b.connected >= 0 for a, b in itertools.pairwise(answered))
 
 
+def list_gaps(requests: list[Request]) -> list[Span]:
+    changes = [next(series) for _, series in itertools.groupby(requests, lambda request: request.is_served)]
+    return [(a.began, b.began) for a, b in itertools.pairwise([*changes, Request(math.inf, True)]) if not a.is_served]
+
+
 def compute_score(row: Situation, requests: list[Request], restarts: int, messages: list[Message]) -> Score:
     counted = sorted(request for request in requests if request.began >= 0)
     outages = [len(list(series)) for is_served, series in itertools.groupby(r.is_served for r in counted)
@@ -52,7 +66,8 @@ def compute_score(row: Situation, requests: list[Request], restarts: int, messag
     failed = [not request.is_served for request in counted if request.began < row.seconds]
     return Score(lost_s=sum(outages) * PERIOD_S, longest_s=max(outages, default=0) * PERIOD_S, outages=len(outages),
                  failed_share=sum(failed) / len(failed), stays_down=not counted[-1].is_served, restarts=restarts,
-                 moves=count_moves(requests), messages=[message for message in messages if message.at >= 0])
+                 moves=count_moves(requests), messages=[message for message in messages if message.at >= 0],
+                 gaps=list_gaps(counted))
 
 
 def loses_more(ours: Score, theirs: Score) -> bool:
@@ -85,3 +100,41 @@ def judge(row: Situation, ephor: Score, fixed: Score) -> list[str]:
     if max(ephor.failed_share, fixed.failed_share) > COSTLY_SHARE:
         misses += judge_messages(row, ephor)
     return misses
+
+
+def judge_speed(row: Situation, ephor: Score, keepalived: Score | None) -> list[str]:
+    misses = ["does not serve again"] * ephor.stays_down + ["two holders"] * (ephor.two_holders_s > 0)
+    if round(ephor.lost_s, 3) > row.lost_max_s:
+        misses.append(f"loses more than {row.lost_max_s} s")
+    if keepalived and not keepalived.stays_down and round(ephor.lost_s - keepalived.lost_s, 3) > SLOWER_MAX_S:
+        misses.append(f"loses over {SLOWER_MAX_S} s more than Keepalived")
+    return misses
+
+
+def join_gaps(gaps: Sequence[Span]) -> list[Span]:
+    joined: list[Span] = []
+    for begin, end in gaps:
+        joined.append((joined.pop()[0] if joined and begin - joined[-1][1] < STEADY_S else begin, end))
+    return joined
+
+
+def judge_sequence(row: Situation, ephor: Score, keepalived: Score) -> list[str]:
+    misses = ["two holders"] * (ephor.two_holders_s > YIELD_MAX_S)
+    for begin, end in join_gaps(ephor.gaps):
+        for excused, until in sorted(map(tuple, (*keepalived.gaps, *row.gateway_gaps))):
+            if excused < begin + DOWN_MAX_S:
+                begin = max(begin, until)
+        if begin + DOWN_MAX_S < end:
+            misses.append(f"down at {begin + DOWN_MAX_S:.0f} s, although Keepalived serves")
+    return misses
+
+
+def judge_tool(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[str] | None:
+    """Returns None if the tool has no goal in this row, or if the one to compare it with has not run."""
+    if tool not in ("ephor", "pair"):
+        return None
+    if row.goal is Goal.FIXED and "fixed" in scores:
+        return judge(row, scores[tool], scores["fixed"])
+    if row.goal is Goal.SERVES_TOO and "keepalived" in scores:
+        return judge_sequence(row, scores[tool], scores["keepalived"])
+    return judge_speed(row, scores[tool], scores.get("keepalived")) if row.goal is Goal.KEEPALIVED else None

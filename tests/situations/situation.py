@@ -1,6 +1,14 @@
 """What a row of the table consists of."""
+import enum
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
+
+
+class Goal(enum.Enum):
+    """The benchmark fails if Ephor misses the goal of a row; see scores.py."""
+    FIXED = enum.auto()  # It does no worse than a fixed address, and notifies.
+    KEEPALIVED = enum.auto()  # It is hardly slower than Keepalived.
+    SERVES_TOO = enum.auto()  # It does not stay down while Keepalived serves.
 
 
 class Situation(NamedTuple):
@@ -13,8 +21,13 @@ class Situation(NamedTuple):
     hosts: Sequence[str] = ()  # Further machines, which Ephor pings.
     services: Sequence[str] = ()  # Further services, which Ephor only observes; "db" runs on the machine "db1".
     edits: Sequence[tuple[str, str]] = ()  # Replacements in Ephor's configuration.
-    is_judged: bool = True  # The benchmark fails if Ephor misses a goal of scores.py.
-    has_pair: bool = False  # Ephor also runs as a pair.
+    goal: Goal | None = Goal.FIXED
+    lost_max_s: float = float("inf")
+    tools: Sequence[str] = ("ephor", "keepalived", "fixed")
+    is_repaired: bool = True  # Otherwise it ends when the client is served again, or `seconds` after its cause.
+    machines: int = 2
+    has_gateway: bool = True  # It is the tie-breaker of the tool "pair".
+    gateway_gaps: Sequence[tuple[float, float]] = ()
 
     @property
     def servers(self) -> list[str]:

@@ -1,5 +1,7 @@
 """The situations. The service "web" runs on n1 and n2, and n1 has its address. A row causes faults with the methods
 of World, which repairs all of them when the row's seconds have passed."""
+from situations.pairs import PAIRS, RETURNS
+from situations.sequences import SEQUENCES
 from situations.situation import Situation
 from situations.world import ADDRESSES, VIP, World
 
@@ -93,7 +95,7 @@ def power_off_during_stall(w: World) -> None:
 
 
 # The network or a machine is unwell for a short time, which only an impatient client notices.
-WEATHER = [row._replace(patience_s=0.5, is_judged=False, has_pair=True) for row in (
+WEATHER = [row._replace(patience_s=0.5, goal=None, tools=("ephor", "pair", "keepalived", "fixed")) for row in (
     *map(lossy_network, (2, 5, 10, 20)),
     Situation("power-off", lambda w: w.power_off("n1"), 20),
     Situation("power-off-in-loss", power_off_during_loss, 30),
@@ -103,4 +105,4 @@ WEATHER = [row._replace(patience_s=0.5, is_judged=False, has_pair=True) for row 
     *(Situation(f"stall-{seconds}s", lambda w: w.stall("n1"), seconds) for seconds in (2, 1)),
 )]
 
-GROUPS = {"faults": FAULTS, "weather": WEATHER}
+GROUPS = {"faults": FAULTS, "weather": WEATHER, "pairs": PAIRS, "returns": RETURNS, "sequences": SEQUENCES}

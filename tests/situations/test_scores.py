@@ -6,7 +6,8 @@ import sys
 sys.path[0] = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
 from harness import claim, run_cases  # noqa: E402
 from situations.scores import PERIOD_S, Message, Request, compute_score, count_moves, judge, loses_more  # noqa: E402
-from situations.situation import Situation  # noqa: E402
+from situations.scores import judge_tool  # noqa: E402
+from situations.situation import Goal, Situation  # noqa: E402
 
 ROW = Situation("made-up", print, seconds=100 * PERIOD_S)
 MAIL, PAGE = Message(30, "mail", "n1 is down"), Message(30, "pager", "n1 is down")
@@ -73,6 +74,38 @@ def test_goals():
             (1, outage(0, MAIL, PAGE, PAGE), outage(50), ["notified more than once by pager"])):
         found = judge(ROW._replace(faults=faults), ephor, fixed)
         claim(found == expected, f"{found} for {ephor} and {fixed}")
+
+
+def test_goals_of_a_pair():
+    row = ROW._replace(goal=Goal.KEEPALIVED, lost_max_s=3)
+    for ours, theirs, expected in (
+            (outage(23), outage(13), []),
+            (outage(24), outage(13), ["loses over 1 s more than Keepalived"]),
+            (outage(30), None, []),
+            (outage(31), outage(31), ["loses more than 3 s"]),
+            (outage(30), score("1" * 199 + "-"), []),
+            (score("1" * 199 + "-"), score("-"), ["does not serve again"]),
+            (outage(0)._replace(two_holders_s=0.05), outage(0), ["two holders"])):
+        found = judge_tool(row, "pair", {"pair": ours, "keepalived": theirs})
+        claim(found == expected, f"{found} for {ours} and {theirs}")
+
+
+def test_goals_of_a_sequence():
+    for ours, theirs, gateway_gaps, is_missed in (
+            (outage(99), outage(0), [], False),
+            (outage(101), outage(0), [], True),
+            (outage(129), outage(30), [], False),
+            (outage(131), outage(30), [], True),
+            (outage(131), outage(30), [(5, 6)], False),
+            (score("-"), score("-"), [], False),
+            (score("-"), outage(190), [], True),
+            (score("-"), score("1" * 110 + "-"), [], True),
+            (score(("-" * 60 + "1") * 2), outage(0), [], True),
+            (score(("-" * 60 + "1" * 11) * 2), outage(0), [], False),
+            (outage(0)._replace(two_holders_s=1.1), outage(0), [], True)):
+        row = ROW._replace(goal=Goal.SERVES_TOO, gateway_gaps=gateway_gaps)
+        found = judge_tool(row, "pair", {"pair": ours, "keepalived": theirs})
+        claim(bool(found) == is_missed, f"{found} for {ours} and {theirs}")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""The client, the mail server and the pager. They run in threads, and record times of the monotonic clock."""
+"""The client, the mail server, the pager, and a neighbour that counts the holders of the address. They run in threads,
+and record times of the monotonic clock."""
 import contextlib
 import email
 import email.policy
@@ -9,6 +10,7 @@ import random
 import re
 import socket
 import socketserver
+import struct
 import threading
 import time
 from typing import Any
@@ -64,6 +66,33 @@ class Client:
     def stop(self) -> None:
         self.ends.set()
         self.thread.join()
+
+
+class HolderCounter:
+    """It asks by ARP on an interface of its own, so that the client learns nothing from the answers."""
+    PERIOD_S = 0.05
+    ARP = 0x806
+
+    def __init__(self, address: str, interface: str) -> None:
+        self.address = socket.inet_aton(address)
+        self.doubles: list[float] = []  # At these times several machines have answered.
+        self.link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK)
+        self.link.bind((interface, self.ARP))
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self) -> None:
+        own = self.link.getsockname()[4]
+        request = struct.pack("!6s6sHHHBBH6s10x4s", b"\xff" * 6, own, self.ARP, 1, 0x800, 6, 4, 1, own, self.address)
+        while True:
+            holders = set()
+            self.link.send(request)
+            time.sleep(self.PERIOD_S)
+            with contextlib.suppress(BlockingIOError):
+                while packet := self.link.recv(64):
+                    if packet[:6] == own and packet[28:32] == self.address:
+                        holders.add(packet[22:28])
+            if len(holders) > 1:
+                self.doubles.append(time.monotonic())
 
 
 class Receiver(socketserver.ThreadingTCPServer):

@@ -1,6 +1,8 @@
 """One lab for one situation and one contender, and the faults that a situation can cause in it. This process takes
 the place of the lab's client. It runs in contained.sh, so nothing needs to be removed."""
+import concurrent.futures
 import contextlib
+import datetime
 import os
 import pathlib
 import signal
@@ -13,13 +15,15 @@ from typing import Any
 from lab import VIP as VIP, Lab, claim, wait_for
 from situations.scores import Message, Request
 from situations.situation import Situation
-from situations.witnesses import PAGER_PORT, Client, Mail, Pager, Receiver
+from situations.witnesses import PAGER_PORT, Client, HolderCounter, Mail, Pager, Receiver
 
 NODES = ("n1", "n2")
+GATEWAY = "c1"  # The lab has this machine also if no controller runs there.
 ADDRESSES = {name: f"10.77.0.{number}" for name, number in dict(
-    n1=11, n2=12, cli=50, switch=61, resolver=62, files=63, db1=64, crm1=65, wiki1=66, stranger=67).items()}
+    n1=11, n2=12, n3=13, cli=50, switch=61, resolver=62, files=63, db1=64, crm1=65, wiki1=66, stranger=67).items()}
 APPLICATION = (sys.executable, "-IS", str(pathlib.Path(__file__).with_name("application.py")))
-CALM_S = 8  # The client is served for so long before the fault, and after the repair.
+WARM_S = 10  # The client is served for so long before the fault. A controller that has just started is more careful.
+CALM_S = 8  # It is served for so long at the end.
 RECOVERY_MAX_S = 60  # It outlasts a wrong entry in the client's ARP cache.
 
 
@@ -37,11 +41,17 @@ class Contender:
 
     def start(self) -> None:
         """Returns when n1 has the address, and n2 could take it."""
-        for node in NODES:
+        for node in self.world.nodes:
             self.boot(node)
 
     def boot(self, node: str) -> None:
-        """The machine has started."""
+        """The machine starts its daemon."""
+
+    def hand_over(self, node: str) -> None:
+        """The machine begins to shut down."""
+
+    def stop(self, node: str) -> None:
+        """Returns when its daemon has stopped in order, if it ran."""
 
     def lose_power(self, node: str) -> None:
         """The lab ends the processes of the node itself."""
@@ -61,7 +71,11 @@ class World:
         claim("LAB_CONTAINED" in os.environ, "a situation changes the network and mounts; run it in contained.sh")
         self.row = row
         self.lab: Any = Lab(build)
+        self.nodes = [f"n{n + 1}" for n in range(row.machines)]
         self.contender = kind(self)
+        self.ports = [*self.nodes, *(f"c{n + 1}" for n in range(self.contender.controllers))]
+        self.unplugged: set[str] = set()
+        self.began = 0.0
         self.client = Client(VIP, row.patience_s)
         self.repairs = contextlib.ExitStack()
 
@@ -72,7 +86,7 @@ class World:
             f"nameserver {ADDRESSES['resolver'] if 'resolver' in self.row.hosts else '127.0.0.1'}\n")
         run("mount", "--bind", str(self.path("resolv.conf")), "/etc/resolv.conf")
         self.lab.env["LAB_CONTROLLERS"] = str(self.contender.controllers)
-        self.lab.up()
+        self.lab.up(len(self.nodes))
         self.lab.tools.pop("watch").kill()  # It would need more processor time than the rest of the lab.
         self.prepare_network()
         self.prepare_services()
@@ -80,40 +94,54 @@ class World:
         self.pager = Receiver((ADDRESSES["cli"], PAGER_PORT), Pager)
         self.contender.start()
         self.client.thread.start()
-        wait_for("the client is served", lambda: self.client.is_served_for(CALM_S), every=0.5)
+        wait_for("the client is served", lambda: self.client.is_served_for(WARM_S), every=0.5)
         claim(self.holder() == "n1" and not self.count_restarts(), "web was moved or restarted before the fault")
 
     def prepare_network(self) -> None:
         self.ip("cli", f"link set eth0 netns {os.getpid()}")
         run("ip", "-batch", "-", text=f"addr add {ADDRESSES['cli']}/24 dev eth0\nlink set eth0 up")
         self.nft("table bridge faults { chain lose { type filter hook forward priority 0; }; }")
-        for node in NODES:
+        self.ip("sw", f"link add name counter type veth peer name eth1 netns {os.getpid()}",
+                "link set dev counter master br0 up")
+        run("ip", "link", "set", "eth1", "arp", "off", "up")
+        for node in self.nodes:
             self.ip(node, "link set eth0 gso_max_segs 1")  # The bridge then sees the packets that a wire would carry.
         for host in (*self.row.hosts, *self.row.servers):
             self.add_host(host)
 
     def prepare_services(self) -> None:
-        for node in NODES:
+        for node in self.nodes:
             self.path(node, "no-service").touch()
+            self.path(node, "quick").write_text("" if self.row.is_repaired else "yes")
             self.lab.lab("stop-service", node[1:])
-        for host in (*NODES, *self.row.servers):
+        for host in (*self.nodes, *self.row.servers):
             self.control(host, "start")
         if "resolver" in self.row.hosts:
             self.start_resolver()
 
     def play(self) -> tuple[list[Request], list[Message]]:
         """Returns the records, with times since the beginning of the fault."""
-        began, self.client.longest_delay_s = time.monotonic(), 0
-        with self.repairs:
-            self.row.cause(self)
-            self.wait(began + self.row.seconds - time.monotonic())
+        self.holders, self.client.longest_delay_s = HolderCounter(VIP, "eth1"), 0
+        self.count_from()
+        self.row.cause(self)
+        if self.row.is_repaired:
+            self.wait(self.began + self.row.seconds - time.monotonic())
+            self.repairs.close()
+        began, limit_s = self.began, RECOVERY_MAX_S if self.row.is_repaired else self.row.seconds
         self.wait(CALM_S)
-        self.wait(RECOVERY_MAX_S - CALM_S, until=lambda: self.client.is_served_for(CALM_S))
+        self.wait(limit_s - CALM_S, until=lambda: self.client.is_served_for(CALM_S))
         self.client.stop()
         self.lab.check_invariants()
         return ([r._replace(began=r.began - began, connected=r.connected - began)
                  for r in sorted(self.client.requests)],
                 [m._replace(at=m.at - began) for m in sorted(self.mail.messages + self.pager.messages)])
+
+    def note(self, text: str) -> None:
+        print(f"{time.monotonic() - self.began:6.1f} s, at {datetime.datetime.now():%T.%f}: {text}")
+
+    def count_from(self, at: float | None = None) -> None:
+        self.began = at or time.monotonic()
+        self.note("the figures begin at 0 s")
 
     def wait(self, seconds: float, until: Callable[[], object] | None = None) -> None:
         end = time.monotonic() + seconds
@@ -149,7 +177,7 @@ class World:
         self.ip(host, f"addr add {ADDRESSES[host]}/24 dev eth0", "link set eth0 up", "link set lo up")
 
     def control(self, host: str, verb: str) -> None:
-        if host in NODES:
+        if host in self.nodes:
             self.lab.lab("on", host[1:], *APPLICATION, "/run/node", verb)
         else:
             run(*self.in_network(host), *APPLICATION, str(self.path(host)), verb)
@@ -159,12 +187,22 @@ class World:
             [*self.in_network("resolver"), "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv",
              "--no-hosts", "--local=/test/", *(f"--host-record={node}.test,{ADDRESSES[node]}" for node in NODES)])
 
-    def power_on(self, node: str) -> None:
-        self.path(node, "application.pid").unlink(missing_ok=True)
-        self.ip("sw", f"link set dev {node} up")
-        self.lab.lab("power", node[1:], "on")
-        self.control(node, "start")
-        self.contender.boot(node)
+    def power_on(self, *nodes: str) -> float:
+        """Returns the time at which the machines had booted, apart from their daemons."""
+        for node in nodes:
+            for name in ("application.pid", "broken", "bad-disk"):
+                self.path(node, name).unlink(missing_ok=True)
+            self.lab.lab("power", node[1:], "on")
+            self.control(node, "start")
+        self.plug(*nodes)
+        booted = time.monotonic()
+        for node in nodes:
+            self.start_daemon(node)
+        return booted
+
+    def plug(self, *hosts: str) -> None:
+        self.unplugged.difference_update(hosts)
+        self.ip("sw", *(f"link set dev {host} up" for host in hosts))
 
     def send_signal(self, host: str, number: int) -> None:
         for pid in subprocess.check_output(["ip", "netns", "pids", self.lab.ns(host)]).split():
@@ -184,7 +222,8 @@ class World:
 
     def unplug(self, *hosts: str) -> None:
         self.ip("sw", *(f"link set dev {host} down" for host in hosts))
-        self.repairs.callback(self.ip, "sw", *(f"link set dev {host} up" for host in hosts))
+        self.unplugged.update(hosts)
+        self.repairs.callback(self.plug, *hosts)
 
     def duplicate(self, address: str) -> None:
         """A machine without the service starts with this address, and announces it once."""
@@ -194,11 +233,14 @@ class World:
         self.lab.lab("in", "stranger", "arping", "-U", "-c", "1", "-I", "eth0", address)
         self.repairs.callback(self.ip, "stranger", "link set eth0 down")
 
-    def power_off(self, node: str) -> None:
-        self.ip("sw", f"link set dev {node} down")  # A dead machine closes no connection.
-        self.contender.lose_power(node)
-        self.lab.lab("power", node[1:], "off")
-        self.repairs.callback(self.power_on, node)
+    def power_off(self, *nodes: str) -> None:
+        self.unplug(*nodes)  # A dead machine closes no connection.
+        for node in nodes:
+            self.send_signal(node, signal.SIGKILL)
+            self.contender.lose_power(node)
+        for node in nodes:
+            self.lab.lab("power", node[1:], "off")
+        self.repairs.callback(self.power_on, *nodes)
 
     def stall(self, host: str) -> None:
         """All its processes stand still, as on a machine that swaps. Its kernel runs."""
@@ -232,3 +274,49 @@ class World:
 
     def kill_leader(self) -> None:
         self.contender.kill_leader()
+
+    # ---- events of rows that are not repaired
+
+    def unplug_for(self, seconds: float, *hosts: str) -> None:
+        plugged = [host for host in hosts if host not in self.unplugged]
+        self.unplug(*plugged)
+        self.wait(seconds)
+        self.plug(*plugged)
+
+    def deafen(self, node: str) -> None:
+        self.lab.lab("drop", node[1:], "in")
+
+    def undeafen(self, node: str) -> None:
+        self.lab.lab("undrop", node[1:])
+
+    def start_daemon(self, node: str) -> None:
+        self.contender.boot(node)
+
+    def stop_daemon(self, node: str) -> None:
+        self.contender.stop(node)
+
+    def break_service(self, node: str) -> None:
+        self.impair(node, broken=True)
+        self.crash(node)
+
+    def begin_shutdown(self, *nodes: str) -> None:
+        """The lab has no systemd, so this follows the order of the units. The network stays up."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for step in (self.contender.hand_over, self.stop_daemon, self.break_service):
+                list(pool.map(step, nodes))
+
+    def break_disk(self, node: str) -> None:
+        self.path(node, "bad-disk").touch()
+        self.break_service(node)
+
+    def reload_firewall(self, node: str) -> None:
+        run(*self.in_network(node), "nft", "flush ruleset")
+
+    def flush_addresses(self, node: str) -> None:
+        self.ip(node, "addr flush dev eth0")
+        self.ip(node, f"addr add {ADDRESSES[node]}/24 dev eth0")
+
+    def restart_interface(self, node: str) -> None:
+        self.ip(node, "addr flush dev eth0", "link set eth0 down")
+        self.wait(1)
+        self.ip(node, "link set eth0 up", f"addr add {ADDRESSES[node]}/24 dev eth0")
