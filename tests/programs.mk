@@ -109,6 +109,7 @@ FAST_UNITS = \
 	test_observers \
 	test_offer \
 	test_opinion \
+	test_outage_watch \
 	test_partial_failures \
 	test_other_machines \
 	test_on_call \
@@ -374,7 +375,7 @@ test_mysql_8_4_SOURCES = tests/unit/test_mysql_8_4.c
 test_named_files_SOURCES = tests/secrets/test_named_files.c
 test_neighbours_SOURCES = tests/unit/test_neighbours.c
 test_node_login_SOURCES = tests/unit/test_node_login.c
-test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free
+test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free,--wrap=ssh_is_dialing
 test_notifier_SOURCES = tests/unit/test_notifier.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
 	-Wl,--wrap=timer_set_slack
@@ -388,6 +389,9 @@ test_observer_links_SOURCES = tests/unit/test_observer_links.c tests/ctl/stage_p
 test_observers_SOURCES = tests/unit/test_observers.c
 test_observers_CFLAGS = $(WITH_LITERALS)
 test_offer_SOURCES = tests/unit/test_offer.c
+test_outage_watch_SOURCES = tests/unit/test_outage_watch.c
+test_outage_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=link_send,--wrap=engine_members,--wrap=mesh_hurry \
+	-Wl,--wrap=segment_find,--wrap=neighbours_ask,--wrap=ping_start
 test_opinion_SOURCES = tests/unit/test_opinion.c
 test_partial_failures_SOURCES = tests/health/test_window.c tests/health/test_core_better_member.c \
 	tests/health/test_partial_problems.c tests/health/test_random_errors.c tests/health/random_errors.h \

@@ -82,3 +82,41 @@ TEST(test_the_only_voter_waits_for_a_slow_disk)
     ck_assert_int_eq(cluster_role(c, 1), RAFT_LEADER);
     cluster_free(c);
 }
+
+/* No server has reached another one for a while. Server `ahead` has the longest log; 0: none has. */
+static struct cluster *after_outage(uint32_t count, uint32_t ahead)
+{
+    struct cluster *c = cluster_new(count);
+    cluster_elect(c, ahead == 0 ? 1 : ahead);
+    for (uint32_t id = 1; id <= count; id++)
+        cluster_cut(c, id, true);
+    if (ahead != 0)
+        cluster_propose(c, ahead, 1);
+    cluster_pass(c, 10LL * ELECTION_MS);
+    ck_assert_uint_eq(cluster_leader(c), 0);
+    for (uint32_t id = 1; id <= count; id++)
+        cluster_cut(c, id, false);
+    return c;
+}
+
+TEST(test_links_that_return_together_elect_without_a_timeout, .rows = 4)
+{
+    uint32_t count = 2 + (uint32_t)_i;
+    struct cluster *c = after_outage(count, 0);
+    for (uint32_t id = count; id > 0; id--)
+        cluster_step(c, id, (struct raft_event){.type = RAFT_CONNECTED, .peer = id % count + 1});
+    cluster_settle(c);
+    ck_assert_uint_eq(cluster_leader(c), 1);
+    cluster_free(c);
+}
+
+TEST(test_the_longer_log_is_elected_when_the_shorter_one_asks)
+{
+    struct cluster *c = after_outage(2, 2);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_CONNECTED, .peer = 2});
+    cluster_settle(c);
+    ck_assert_uint_eq(cluster_leader(c), 2);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_CONNECTED, .peer = 2});
+    ck_assert_int_eq(cluster_role(c, 1), RAFT_FOLLOWER);
+    cluster_free(c);
+}

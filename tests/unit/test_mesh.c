@@ -260,6 +260,33 @@ TEST(controllers_link_and_show_their_certificates)
     ck_assert_ptr_null(mesh_certificate(nodes[0].mesh, 9));
 }
 
+TEST(links_to_a_host_that_returns_are_replaced_without_a_gap)
+{
+    start_all();
+    run_for(loop, 1000);
+    mesh_hurry(nodes[0].mesh, "127.0.0.2");
+    run_for(loop, 1000);
+    ck_assert_uint_eq(nodes[1].frames[1], CHANNELS);
+    nodes[1].frames[1] = 0;
+    always = are_linked;
+    mesh_hurry(nodes[0].mesh, "127.0.0.1");
+    WAIT(have_heard);
+    always = NULL;
+}
+
+TEST(a_controller_that_connects_is_called_back_at_once)
+{
+    Ephor__Membership none = EPHOR__MEMBERSHIP__INIT;
+    start(&nodes[0]);
+    start(&nodes[1]);
+    mesh_set_members(nodes[1].mesh, &none, false);
+    run_for(loop, 1700); /* A pause of a second has just begun. */
+    ck_assert(!is_linked(1, 2));
+    mesh_set_members(nodes[1].mesh, &membership, false);
+    run_for(loop, 100);
+    ck_assert(is_linked(1, 2));
+}
+
 static bool is_told_of_another_cluster(void)
 {
     return strstr(link_text(2, 1), "it belongs to another cluster") != NULL &&

@@ -7,6 +7,7 @@
 #include "orchestrator/sys/now.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wrapped.h"
 
 enum { FIRST_MS = 10000, LONG_AGO_MS = 60000 };
 
@@ -106,6 +107,50 @@ TEST(a_refused_login_is_not_repeated_at_once)
     fail_session(ERR_DENIED, "the key is wrong");
     nodes_reconnect(&actor); /* A new key ends the wait. */
     ck_assert_int_eq(retry_ms, 0);
+    nodes_close(&actor);
+    outbox_close(&actor);
+    loop_free(actor.loop);
+}
+
+static const struct hurry {
+    enum node_phase phase;
+    int waited_ms;
+    bool is_dialing, was_refused, is_monitored, logs_in;
+} hurries[] = {
+    {NODE_WAITING, .logs_in = true},
+    {NODE_WAITING, .was_refused = true},
+    {NODE_WAITING, .is_monitored = true},
+    {NODE_CONNECTING, 500, .is_dialing = true, .logs_in = true},
+    {NODE_CONNECTING, 1, .is_dialing = true},
+    {NODE_CONNECTING, 500, .logs_in = false},
+    {NODE_OPENING, 500, .logs_in = false},
+    {NODE_WARM, 500, .logs_in = true},
+    {NODE_WARM, 100, .logs_in = false},
+    {NODE_ASKING, 500, .logs_in = true},
+    {NODE_OPEN, 500, .logs_in = false},
+};
+static const struct hurry *hurry;
+
+WRAPPED(ssh_is_dialing);
+
+bool __wrap_ssh_is_dialing(const struct ssh *ssh)
+{
+    (void)ssh;
+    return hurry->is_dialing;
+}
+
+TEST(the_return_of_the_network_ends_back_offs, .rows = COUNT_OF(hurries))
+{
+    hurry = &hurries[_i];
+    clock_use_virtual();
+    adopt_node();
+    fail_session(hurry->was_refused ? ERR_DENIED : ERR_UNREACHABLE, "it failed");
+    actor.nodes->duty = hurry->is_monitored ? DUTY_NONE : DUTY_ADDRESSES;
+    actor.nodes->phase = hurry->phase;
+    actor.nodes->sent_ms = now_mono_ms();
+    clock_advance(hurry->waited_ms);
+    nodes_hurry(&actor);
+    ck_assert_int_eq(retry_ms == 0, hurry->logs_in);
     nodes_close(&actor);
     outbox_close(&actor);
     loop_free(actor.loop);
