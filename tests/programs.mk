@@ -375,7 +375,8 @@ test_mysql_8_4_SOURCES = tests/unit/test_mysql_8_4.c
 test_named_files_SOURCES = tests/secrets/test_named_files.c
 test_neighbours_SOURCES = tests/unit/test_neighbours.c
 test_node_login_SOURCES = tests/unit/test_node_login.c
-test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free,--wrap=ssh_is_dialing
+test_node_login_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_start,--wrap=ssh_connect,--wrap=ssh_free \
+	-Wl,--wrap=ssh_is_dialing,--wrap=channel_send
 test_notifier_SOURCES = tests/unit/test_notifier.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_notifier_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=timer_new -Wl,--wrap=timer_start -Wl,--wrap=timer_free \
 	-Wl,--wrap=timer_set_slack

@@ -16,7 +16,7 @@ enum {
     STEADY_MS = 5000,   /* a session that had lasted for so long */
     REFUSED_MS = 10000, /* after a refused login, see on_ssh_close */
     DIAL_MS = 20,       /* A younger attempt has begun after the return. */
-    RETRANSMISSION_MS = 200,
+    LINEAR_MS = 1300,   /* For so long TCP repeats a line sooner than a login would end. */
 };
 
 void node_close_session(struct actor_node *node)
@@ -57,13 +57,13 @@ void node_lost(struct actor_node *node, const char *why)
 }
 
 /* A login that has got through is left alone, and so is an open session, which may run commands.
- * Other sessions would wait for up to seconds until TCP repeats their question. */
+ * The session of a new leader has a short limit of its own. */
 static bool is_held_up(const struct actor_node *node)
 {
     if (node->phase == NODE_CONNECTING)
         return ssh_is_dialing(node->ssh) && now_mono_ms() - node->login_ms >= DIAL_MS;
-    if (node->phase == NODE_WARM || node->phase == NODE_ASKING)
-        return node->sent_ms > 0 && now_mono_ms() - node->sent_ms >= RETRANSMISSION_MS;
+    if (node->phase == NODE_WARM)
+        return node->sent_ms > 0 && now_mono_ms() - node->sent_ms >= LINEAR_MS;
     return node->phase == NODE_WAITING;
 }
 

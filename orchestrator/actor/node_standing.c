@@ -11,6 +11,8 @@
 enum {
     BACK_OFF_OPENED_MS = 400, /* it was there a moment ago */
     OUTRANKED_MS = 2000,      /* longer than it takes to learn that somebody else leads */
+    HOLDER_FIRST_MS = 500,
+    ASK_AGAIN_MS = 20,
 };
 
 /* It belongs to another cluster, and is asked for the time until it was handed over to ours. */
@@ -57,6 +59,30 @@ void node_obeys(struct actor_node *node)
     node_report_up(node);
 }
 
+static bool is_holder(const struct actor_node *node)
+{
+    FOR_EACH_ORDER (node, pending)
+        if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD))
+            return true;
+    return false;
+}
+
+/* Nodes that return together finish their logins in any order. If a standby were reported first,
+ * services would leave a holder that is about to answer. */
+static bool lets_holder_go_first(const struct actor_node *node)
+{
+    bool has_returned = !node->was_reachable && node->reported_text[0] != '\0';
+    if (!has_returned || node->duty != DUTY_ADDRESSES || is_holder(node) ||
+        now_mono_ms() - node->since_ms >= HOLDER_FIRST_MS)
+        return false;
+    for (const struct actor_node *other = node->actor->nodes; other != NULL; other = other->next)
+        if ((other->phase == NODE_OPENING ||
+             (other->phase == NODE_CONNECTING && !ssh_is_dialing(other->ssh))) &&
+            is_holder(other))
+            return true;
+    return false;
+}
+
 void node_answers(struct actor_node *node, uint64_t epoch)
 {
     bool leads = node->actor->is_leading;
@@ -77,6 +103,11 @@ void node_answers(struct actor_node *node, uint64_t epoch)
                     "cd /run/ephor && rm -f epoch word order.*", /* ctl.sock may be there too */
                     (unsigned long long)epoch);
         node_outranked(node, epoch, text);
+        return;
+    }
+    if (leads && lets_holder_go_first(node)) {
+        node->phase = NODE_WARM;
+        timer_start(node->beat, ASK_AGAIN_MS, 0);
         return;
     }
     node->phase = leads ? NODE_OPEN : NODE_WARM;

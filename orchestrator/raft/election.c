@@ -127,11 +127,15 @@ static bool has_heard_lately(const struct raft *raft)
     return raft->now_ms < heard_ms + election_patience_ms(raft);
 }
 
+/* Answers come over links of their own, which may be a moment later, so it soon asks once more. */
 void election_retry(struct raft *raft, struct raft_update *update)
 {
-    if (raft->leader == 0 && raft->role != RAFT_CANDIDATE && !membership_is_witness(raft) &&
-        !has_heard_lately(raft))
-        election_tick(raft, update);
+    if (raft->leader != 0 || raft->role == RAFT_CANDIDATE || membership_is_witness(raft) ||
+        has_heard_lately(raft))
+        return;
+    election_tick(raft, update);
+    if (raft->role == RAFT_PRECANDIDATE)
+        raft->deadline_ms = raft->now_ms + raft->params.heartbeat_ms;
 }
 
 void election_on_timeout_now(struct raft *raft, struct raft_update *update,

@@ -161,6 +161,7 @@ static void on_receive(struct raft *raft, struct raft_update *update, const stru
 {
     if (m->to != raft->params.id || m->from == 0 || m->from == raft->params.id)
         return;
+    bool has_asked_too_low = m->type == RAFT_PREVOTE_REPLY && !m->granted && m->term > raft->term;
     raft->heard_ms = raft->now_ms;
     if (!catch_up(raft, update, m))
         return;
@@ -174,6 +175,8 @@ static void on_receive(struct raft *raft, struct raft_update *update, const stru
     case RAFT_PREVOTE_REPLY:
     case RAFT_VOTE_REPLY:
         election_on_reply(raft, update, m);
+        if (has_asked_too_low)
+            election_retry(raft, update);
         return;
     case RAFT_APPEND:
         if (m->term == raft->term)

@@ -83,7 +83,8 @@ TEST(test_the_only_voter_waits_for_a_slow_disk)
     cluster_free(c);
 }
 
-/* No server has reached another one for a while. Server `ahead` has the longest log; 0: none has. */
+/* No server has reached another one for a while. Server `ahead` has the longest log; 0: none has.
+ */
 static struct cluster *after_outage(uint32_t count, uint32_t ahead)
 {
     struct cluster *c = cluster_new(count);
@@ -118,5 +119,19 @@ TEST(test_the_longer_log_is_elected_when_the_shorter_one_asks)
     ck_assert_uint_eq(cluster_leader(c), 2);
     cluster_step(c, 1, (struct raft_event){.type = RAFT_CONNECTED, .peer = 2});
     ck_assert_int_eq(cluster_role(c, 1), RAFT_FOLLOWER);
+    cluster_free(c);
+}
+
+TEST(test_a_late_link_and_a_higher_term_of_a_yielding_server_cost_no_timeout)
+{
+    struct cluster *c = after_outage(2, 0);
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_YIELD, .yields = true});
+    c->is_cut[2][1] = true;
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_STAND});
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_CONNECTED, .peer = 2});
+    cluster_settle(c);
+    c->is_cut[2][1] = false;
+    cluster_pass(c, HEARTBEAT_MS);
+    ck_assert_uint_eq(cluster_leader(c), 1);
     cluster_free(c);
 }

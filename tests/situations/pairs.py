@@ -39,8 +39,8 @@ def switch_reboots(seconds: float, dead_port: str = "") -> Step:
     def step(w: World) -> None:
         w.unplug(*w.ports)
         w.wait(seconds)
-        w.plug(*(port for port in w.ports if port != dead_port))
         w.count_from()
+        w.plug(*(port for port in w.ports if port != dead_port))
     return step
 
 

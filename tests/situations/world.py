@@ -203,6 +203,9 @@ class World:
     def plug(self, *hosts: str) -> None:
         self.unplugged.difference_update(hosts)
         self.ip("sw", *(f"link set dev {host} up" for host in hosts))
+        # Both ends of this cable have the same index, so Linux takes up to a second to notice it, unless it is asked.
+        for host, device in (("sw", GATEWAY), (GATEWAY, "eth0")) if GATEWAY in hosts else ():
+            subprocess.check_output(["ip", "-n", self.lab.ns(host), "link", "show", "dev", device])
 
     def send_signal(self, host: str, number: int) -> None:
         for pid in subprocess.check_output(["ip", "netns", "pids", self.lab.ns(host)]).split():

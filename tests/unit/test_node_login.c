@@ -124,14 +124,20 @@ static const struct hurry {
     {NODE_CONNECTING, 1, .is_dialing = true},
     {NODE_CONNECTING, 500, .logs_in = false},
     {NODE_OPENING, 500, .logs_in = false},
-    {NODE_WARM, 500, .logs_in = true},
-    {NODE_WARM, 100, .logs_in = false},
-    {NODE_ASKING, 500, .logs_in = true},
-    {NODE_OPEN, 500, .logs_in = false},
+    {NODE_WARM, 1500, .logs_in = true},
+    {NODE_WARM, 1000, .logs_in = false},
+    {NODE_OPEN, 1500, .logs_in = false},
 };
 static const struct hurry *hurry;
 
 WRAPPED(ssh_is_dialing);
+WRAPPED(channel_send);
+
+bool __wrap_channel_send(struct channel *channel, const char *line)
+{
+    (void)channel, (void)line;
+    return true;
+}
 
 bool __wrap_ssh_is_dialing(const struct ssh *ssh)
 {
@@ -151,6 +157,32 @@ TEST(the_return_of_the_network_ends_back_offs, .rows = COUNT_OF(hurries))
     clock_advance(hurry->waited_ms);
     nodes_hurry(&actor);
     ck_assert_int_eq(retry_ms == 0, hurry->logs_in);
+    nodes_close(&actor);
+    outbox_close(&actor);
+    loop_free(actor.loop);
+}
+
+TEST(a_standby_is_reported_after_a_holder_that_is_logging_in, .rows = 2)
+{
+    struct pending_order hold = {.kind = EPHOR__ORDER_KIND__HOLD, .node = "n2"},
+                         *list[] = {&hold, NULL};
+    struct actor_node holder = {.actor = &actor, .name = "n2", .phase = NODE_OPENING};
+    clock_use_virtual();
+    adopt_node();
+    fail_session(ERR_UNREACHABLE, "no route");
+    holder.orders.list = list;
+    actor.term = 1;
+    actor.nodes->duty = DUTY_ADDRESSES;
+    actor.nodes->next = &holder;
+    node_answers(actor.nodes, 0);
+    ck_assert(!actor.nodes->was_reachable);
+    if (_i == 0)
+        holder.phase = NODE_WAITING;
+    else
+        clock_advance(500);
+    node_answers(actor.nodes, 0);
+    ck_assert(actor.nodes->was_reachable);
+    actor.nodes->next = NULL;
     nodes_close(&actor);
     outbox_close(&actor);
     loop_free(actor.loop);

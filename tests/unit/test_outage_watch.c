@@ -196,6 +196,7 @@ TEST(only_a_log_that_may_be_restored_delays_an_expired_address, .rows = COUNT_OF
 {
     struct vip *vip = core_vip(quorum.machine.core, 0);
     vip->phase = VIP_GRANTED;
+    vip->checks = NONE;
     vip->put_backs.count = grants[_i].is_put_back;
     vip->denied_ms = grants[_i].was_denied;
     quorum.is_leading = true;

@@ -180,7 +180,8 @@ static void fill_partners(struct due_order *due, const struct core *core, const 
 }
 
 /* The core doubts an address that a new leader puts back, because the log may be from a backup. It
- * is not if this process has followed it for a while, and clients then need not wait for a probe. */
+ * is not if this process has followed it for a while, and clients then need not wait for a probe.
+ */
 static bool needs_probe(const struct quorum *q, const struct vip *vip)
 {
     bool is_put_back = vip->put_backs.count > 0 && vip->denied_ms == 0;

@@ -283,6 +283,8 @@ static void open_socket(struct ssh *ssh)
     ssh->fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (ssh->fd >= 0) /* 160 ms a command with Nagle's algorithm, 3 ms without */
         setsockopt(ssh->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    if (ssh->fd >= 0) /* A lost line is repeated every 200 ms, six times, before TCP backs off. */
+        setsockopt(ssh->fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &on, sizeof(on));
     if (ssh->fd < 0 ||
         (connect(ssh->fd, address, ssh->address_size) != 0 && errno != EINPROGRESS)) {
         text_format(text, sizeof(text), "cannot connect to %s port %u: %s", ssh->host, ssh->port,
