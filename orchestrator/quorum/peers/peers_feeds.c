@@ -76,7 +76,7 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
     struct engine_status status;
     lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
     if (!roster_is_pair_for(engine_members(q->engine), q->controller) &&
-        !(q->pair.is_leaderless && q->pair.term == 0))
+        !pair_fence_lacks_vote(engine_members(q->engine), q->controller))
         return;
     engine_status(q->engine, &status);
     if (q->pair.is_leaderless) {
