@@ -459,7 +459,14 @@ paths:
   /api/v1/cluster/takeover:
     post:
       tags: [admin]
-      summary: Let this controller of a pair go on without the other one
+      summary: Let this controller of a pair go on without the other one; with accept_loss, also with the services that rule 46 holds
+      security: *needed
+      requestBody: {content: {application/json: {schema: {type: object, properties: {accept_loss: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *cluster_done
+  /api/v1/cluster/clear-dropped:
+    post:
+      tags: [admin]
+      summary: Clear the list of decisions that a controller of a pair has dropped
       security: *needed
       requestBody: {content: {application/json: {schema: {type: object, properties: {reason: {type: string}}, additionalProperties: false}}}}
       responses: *cluster_done
@@ -810,7 +817,7 @@ components:
     Cluster:
       type: object
       required: [controller, id, role, leader, leading, log, members, observers]
-      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, removed: {type: boolean, description: 'The cluster continues without this controller'}, tie_breaker: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, strict: {type: boolean}}}, file_is_outdated: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}}
+      properties: {controller: {type: string}, id: {type: integer}, leader: {type: [string, 'null']}, leading: {type: boolean}, removed: {type: boolean, description: 'The cluster continues without this controller'}, tie_breaker: {type: object, properties: {gateway: {type: string}, fence: {type: boolean}, strict: {type: boolean}}}, file_is_outdated: {type: boolean}, log: {type: object, required: [term, commit_index, applied_index]}, members: {type: array}, observers: {type: array}, dropped: {type: array, description: 'Histories that a controller of a pair has given up', items: {type: object, required: [controller, time, file, served_data, omitted, decisions]}}}
     Config:
       type: object
       required: [controller, path, file_differs, file_is_outdated, number, digest, history]

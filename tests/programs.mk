@@ -321,10 +321,11 @@ test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
 	tests/pair/pair_fixture.c tests/pair/pair_fixture.h
 test_gateway_rule_SOURCES += tests/pair/test_resignation.c tests/pair/test_beacons.c
+test_gateway_rule_SOURCES += tests/pair/test_lineage.c tests/pair/test_core_data_hold.c tests/pair/test_histories.c
 test_gateway_rule_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=timer_start,--wrap=link_send \
 	-Wl,--wrap=cluster_talk \
 	-Wl,--wrap=peers_send_orders,--wrap=engine_members,--wrap=engine_status,--wrap=engine_fresh_since \
-	-Wl,--wrap=engine_read_ahead,--wrap=engine_yield,--wrap=engine_go_alone
+	-Wl,--wrap=engine_read_ahead,--wrap=engine_yield,--wrap=engine_go_alone,--wrap=engine_set_weight
 test_grid_SOURCES = tests/unit/test_grid.c
 test_heartbeat_SOURCES = tests/unit/test_heartbeat.c tests/ctl/stage_policy.c
 test_history_SOURCES = tests/unit/test_history.c

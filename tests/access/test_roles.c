@@ -40,6 +40,7 @@ static const struct guarded {
     {"POST /api/v1/cluster/engine", TOKEN_ADMIN, "{\"name\":\"raft\"}"},
     {"POST /api/v1/cluster/promote", TOKEN_ADMIN, "{\"name\":\"c2\"}"},
     {"POST /api/v1/cluster/remove", TOKEN_ADMIN, "{\"name\":\"c2\"}"},
+    {"POST /api/v1/cluster/clear-dropped", TOKEN_ADMIN, ""},
     {"POST /api/v1/cluster/takeover", TOKEN_ADMIN, ""},
     {"POST /api/v1/cluster/tie-breaker", TOKEN_ADMIN, ""},
     {"POST /api/v1/cluster/transfer", TOKEN_ADMIN, ""},

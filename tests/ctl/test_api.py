@@ -368,7 +368,7 @@ POSTS = {
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
     "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"}, "discovery/accept": {"source": "none"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
-    "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {},
+    "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {}, "cluster/clear-dropped": {},
     "cluster/tie-breaker": {"gateway": "192.0.2.1"}}
 
 

@@ -62,6 +62,15 @@ def set_filter(lab: Any, is_on: bool) -> None:
                        input=FILTER % (3 - n) if is_on else "delete table inet apart")
 
 
+def take_over(controller: Any) -> str:
+    wait_for(f"{controller.name} has no leader", lambda: controller.cluster().get("leader", "unknown") is None)
+    return str(controller.ctl("cluster", "takeover", "--yes").stdout)
+
+
+def problems_of(controller: Any) -> dict[str, Any]:
+    return {problem["object"]: problem for problem in controller.json("status")["problems"]}
+
+
 def start_client(lab: Any) -> None:
     """It connects every 2 ms."""
     lab.tools["connect"] = Tool(["ip", "netns", "exec", lab.ns("cli"), os.path.join(lab.build, "tests/tools/vippoll"),
@@ -146,26 +155,34 @@ def a_person_lets_the_survivor_take_over(lab: Any) -> None:
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
-def the_later_of_two_takeovers_wins(lab: Any) -> None:
-    """A person is wrong about the other machine, twice. The founder loses, which has the other one in no file."""
+def the_history_with_more_at_stake_wins(lab: Any) -> None:
+    """A person is wrong about the other machine. The founder loses first, which has the other one in no file."""
     cluster = form(lab)
+    c1, c2 = cluster.all
     lab.watched()  # The address is going to be on both nodes.
-    set_filter(lab, True)
-    for controller in cluster.all:
-        wait_for(f"{controller.name} has no leader", lambda c=controller: not c.cluster()["leader"])
-        controller.ctl("cluster", "takeover", "--yes")
-    cluster["c1"].ctl("pause", "--reason", "only c1 knows this")
-    wait_for("both have the address", lambda: lab.has_address(1) and lab.has_address(2), 30)
-    set_filter(lab, False)
-    cluster["c1"].in_log("both controllers went on alone, and the other one wins")
-    wait_for("n1 releases it", lambda: not lab.has_address(1))
-    await_pair(lab)
+    for turn, (winner, loser) in enumerate(((2, 1), (1, 2), (1, 2))):
+        set_filter(lab, True)
+        for n in (winner, loser):
+            take_over(cluster[f"c{n}"])
+        wait_for("both have the address", lambda: lab.has_address(1) and lab.has_address(2), 30)
+        for controller in cluster.all if turn > 0 else [c2]:
+            controller.ctl("downtime", "web", "--for", "1h", "--reason", f"only {controller.name} knows {turn}")
+        set_filter(lab, False)
+        wait_for("the loser releases it", lambda n=loser: not lab.has_address(n), 30)
+        await_pair(lab)
+        cluster.service_is(f"n{winner}")
+        wait_for("only requests are reported", lambda count=turn: len(c1.cluster()["dropped"]) == count)
+    dropped = c1.cluster()["dropped"]
+    claim(len({d["file"] for d in dropped if os.path.exists(d["file"])}) == 2, f"the copies: {dropped}")
+    claim("only c2 knows 2" in c1.ctl("cluster", "status").stdout, f"the list: {dropped}")
+    claim(problems_of(c1)["dropped decisions"]["state"] == "critical", "the loss is not critical")
+    c2.ctl("cluster", "clear-dropped")
+    wait_for("the problem ends", lambda: "dropped decisions" not in problems_of(c1))
+    c2.ctl("switchover", "web", "--to", "n2", "--yes")
     cluster.service_is("n2")
-    cluster["c1"].ctl("switchover", "web", "--to", "n1", "--yes")
-    cluster.service_is("n1")
     wait_for("the journal of the loser has both histories", lambda: all(
-        any(text in line["text"] for line in cluster["c1"].journal())
-        for text in ("only c1 knows this", "(abandoned)", "released it")))
+        any(text in line["text"] for line in c2.journal())
+        for text in ("only c2 knows 2 (abandoned)", "only c1 knows 2", "released it")))
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=40)

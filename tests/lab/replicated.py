@@ -47,8 +47,8 @@ def write(lab, n, name, text, mode=0o644):
     os.chmod(lab.path(f"n{n}", name), mode)
 
 
-def install(lab, database, settings):
-    for n in NODES:
+def install(lab, database, settings, nodes=None):
+    for n in nodes or NODES:
         shutil.copy(os.path.join(TOP, "etc", "databases", database), lab.path(f"n{n}", "db"))
         write(lab, n, "db.conf", settings)
 
@@ -287,17 +287,18 @@ esac
 """
 
 
-def set_up_postgres(lab, more="", bindir=None):
+def set_up_postgres(lab, more="", bindir=None, nodes=None):
+    nodes = nodes or NODES
     add_user(lab, "postgres")
-    install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data bindir={bindir or pg_bin()} patience=30\n")
-    for n in NODES:
+    install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data bindir={bindir or pg_bin()} patience=30\n", nodes)
+    for n in nodes:
         write(lab, n, "server", PG_SERVER, 0o755)
     lab.lab("on", 1, "/run/node/server", "create")
     for name, text in (("postgresql.conf", PG_CONF + more),
                        ("pg_hba.conf", "host all,replication all 10.77.0.0/24 trust\n")):
         with open(lab.path("n1", "data", "pg", name), "a", encoding="utf-8") as f:
             f.write(text)
-    for n in NODES:
+    for n in nodes:
         if n > 1:
             lab.lab("on", n, "/run/node/server", "clone", 1, f"n{n}")
         lab.lab("on", n, "/run/node/server", "start")

@@ -54,6 +54,7 @@ import leading  # noqa: E402,F401
 import outages  # noqa: E402,F401
 import pair  # noqa: E402,F401
 import pair_beacons  # noqa: E402,F401
+import pair_data  # noqa: E402,F401
 import pair_fence  # noqa: E402,F401
 import pair_ipv6  # noqa: E402,F401
 import pair_votes  # noqa: E402,F401

@@ -1,5 +1,6 @@
 #include "tests/pair/pair_fixture.h"
 
+#include "orchestrator/consensus/lineage.h"
 #include "orchestrator/quorum/peers/peers.h"
 #include "tests/harness/wrapped.h"
 #include "tests/unit/core_fixture.h"
@@ -84,6 +85,7 @@ bool __wrap_engine_go_alone(struct engine *engine, const Ephor__Membership *memb
     ck_assert_int_eq(members->members[OTHER]->kind, EPHOR__MEMBER_KIND__LEARNER);
     ck_assert(!members->is_pair && members->alone_wall_ms > 0);
     world.has_gone_alone = !world.is_storage_broken;
+    world.is_stale = lineage_is_stale(members);
     world.waiting_takeover = data;
     return world.has_gone_alone;
 }

@@ -16,6 +16,7 @@ struct pair_world {
     struct engine_status status;
     bool is_storage_broken;
     /* The quorum process has caused the rest. */
+    bool is_stale; /* The takeover holds services with data. */
     bool has_gone_alone;
     void *waiting_takeover;      /* The mock never commits it. */
     Ephor__Lead lead;            /* the last one that it sent to the actor */

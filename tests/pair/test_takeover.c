@@ -81,15 +81,22 @@ TEST(without_a_leader_it_only_extends_leases, .rows = COUNT_OF(extensions))
 static const struct request {
     const char *refusal;
     uint32_t leader, marked_only;
-    bool is_no_pair, was_left_behind, has_lost_entries, is_storage_broken;
+    bool is_stale, is_no_pair, was_left_behind, is_joining, has_lost_entries, is_storage_broken;
+    bool has_just_started, had_gateway_gap, has_old_rules;
 } requests[] = {
     {.refusal = ""},
     {"has a leader", .leader = 2},
     {"", .marked_only = 1},
-    {"not caught up", .marked_only = 2},
-    {"not caught up", .was_left_behind = true, .is_no_pair = true},
+    {"", .is_stale = true, .has_just_started = true},
+    {"", .is_stale = true, .had_gateway_gap = true},
+    {"", .is_stale = true, .marked_only = 2},
+    {"", .is_stale = true, .is_no_pair = true},
+    {"", .is_stale = true, .was_left_behind = true, .is_no_pair = true, .leader = 2},
+    {"", .has_old_rules = true, .has_just_started = true},
+    {"not caught up", .has_old_rules = true, .marked_only = 2},
+    {"not caught up", .has_old_rules = true, .was_left_behind = true, .is_no_pair = true},
     {"not caught up", .has_lost_entries = true},
-    {"only a controller of a pair", .is_no_pair = true},
+    {"only a controller of a pair", .is_no_pair = true, .is_joining = true},
     {"cannot be written", .is_storage_broken = true},
 };
 
@@ -103,7 +110,14 @@ TEST(a_takeover_by_hand_needs_the_whole_log_and_no_leader, .rows = COUNT_OF(requ
     world.members.marked_only = row->marked_only;
     world.members.alone_wall_ms = row->was_left_behind ? START_MS : 0;
     world.is_storage_broken = row->is_storage_broken;
+    if (row->was_left_behind || row->is_joining)
+        world.controllers[OWN].kind = EPHOR__MEMBER_KIND__LEARNER;
+    if (row->had_gateway_gap)
+        pair_use_gateway();
+    quorum.pair.fence.has_met = !row->has_just_started;
+    quorum.machine.core->rules = row->has_old_rules ? RULES_ALONE - 1 : RULES_ALONE;
     takeover_on_request(&quorum, &request);
+    ck_assert_int_eq(world.has_gone_alone && world.is_stale, row->is_stale);
     ck_assert_int_eq(world.has_gone_alone, row->refusal[0] == '\0');
     ck_assert_msg(strstr(world.refusal, row->refusal), "%s", world.refusal);
 }

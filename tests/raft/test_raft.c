@@ -275,6 +275,8 @@ TEST(test_one_of_two_stays_below_a_takeover_that_it_lacks)
         c, 1,
         (struct raft_event){.type = RAFT_GO_ALONE, .change = {.membership = &alone, .size = 1}});
     ck_assert_uint_eq(cluster_term(c, 1), reply.term);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_GO_ALONE, .change = {&alone, 1, true}});
+    ck_assert_uint_gt(cluster_term(c, 1), reply.term + RAFT_ALONE_TERMS);
     cluster_free(c);
 }
 

@@ -42,7 +42,8 @@ SUBJECTS = {
                       "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
-    "pair": Subject("quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
+    "pair": Subject("consensus/lineage core/rules/data_ core/rules/parting machine/histories "
+                    "quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
                     "lab/pair* *_pair *_pair_*"),
     "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
                       "lab/policy lab/predictions"),

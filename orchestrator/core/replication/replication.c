@@ -378,6 +378,7 @@ void replication_accept_loss(struct core *core, const struct fact *f, struct eff
     if (r == NULL || (!r->lost.is_known && !is_spared))
         return;
     r->is_chosen |= is_spared;
+    r->had_rival = false;
     memset(&r->lost, 0, sizeof(r->lost));
     stale_service(core, service);
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,

@@ -37,8 +37,9 @@ struct replication { /* of one service; ordered by service */
         struct position lost; /* if known: a primary went back from there; an operator clears it */
         int64_t no_writes_ms; /* since when it is known to take no writes; 0: it takes them */
         int64_t promoted_ms;
-        bool is_read;     /* positions have arrived since a sole voter began its term */
-        bool is_chosen;   /* an operator has chosen the primary, whatever the others have */
+        bool is_read;   /* positions have arrived since a sole voter began its term */
+        bool is_chosen; /* an operator has chosen the primary, whatever the others have */
+        bool had_rival; /* a dropped history has served the old primary, which has yet to rejoin */
         int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
         /* of the open move */
         bool is_planned;   /* the old member worked when it began */

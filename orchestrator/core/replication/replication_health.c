@@ -250,8 +250,8 @@ static bool write_spared(const struct core *core, int32_t service, char text[LIN
     if (member == NONE)
         return false;
     text_format(text, LINE_SIZE,
-                _("%s may have the only copy of some writes, and rejoins when the other controller "
-                  "is back; or back it up, and run: ephorctl resume %s --accept-loss"),
+                _("%s may have the only copy of writes from while the controllers were apart; to "
+                  "let it rejoin now, back it up and run: ephorctl resume %s --accept-loss"),
                 core_node_of(core, member)->name, service_name(core_service(core, service)));
     return true;
 }

@@ -111,6 +111,7 @@ static void choose(struct core *core, int32_t chosen, const struct fact *f, stru
     move_compare_prepare(core, service, f);
     if (r != NULL) {
         r->is_chosen = true;
+        r->had_rival = false;
         memset(&r->lost, 0, sizeof(r->lost));
     }
     text_format(why, sizeof(why), "to %s: chosen by %s", f->request.node, f->request.author);

@@ -139,7 +139,7 @@ bool data_hold_restrict(const struct core *core, struct order *order)
 bool data_hold_spares(const struct core *core, int32_t member)
 {
     const struct replication *r = replication_of(core, core_member(core, member)->service);
-    if (core->parting.partner == 0 || r->is_chosen)
+    if ((core->parting.partner == 0 && !r->had_rival) || r->is_chosen)
         return false;
     const struct position *own = &replication_replica(core, r, member)->position;
     return !r->is_read || own->role == POSITION_PRIMARY || position_missing(&r->seen, own) > 0;

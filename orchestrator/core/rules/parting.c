@@ -13,9 +13,22 @@ static void raise_stake(struct parting *p, enum stake stake)
         p->stake = (uint8_t)stake;
 }
 
+static bool awaits_rejoin(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (replication_replica(core, r, i)->rejoin_ms != 0 ||
+            core_member(core, i)->step == STEP_REJOINING)
+            return true;
+    return false;
+}
+
 void parting_note_service(struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    if (r != NULL && r->had_rival)
+        r->had_rival = awaits_rejoin(core, r);
     if (core->parting.partner == 0 || s->active == NONE || !service_has_data(core, service) ||
         (data_hold_applies(core, service) && !data_hold_may_restore(core, service)))
         return;
@@ -149,8 +162,14 @@ static void reunite(struct core *core, const struct history_change *change, stru
     end_hold(core, "the other controller is back", effects);
 }
 
+/* Even without a conflict, an asynchronous primary that had clients until it was switched off may
+ * be further ahead than max_lag allows. */
 static void compare_dropped(struct core *core, const struct history_change *change)
 {
+    for (uint32_t i = 0; i < core->shape.replications && change->stake != STAKE_NONE; i++) {
+        struct replication *r = replication_at(core, i);
+        r->had_rival |= r->synchronous == 0 && core->parting.stake == STAKE_PROMOTED;
+    }
     if (!parting_conflicts(&core->parting, (enum stake)change->stake, change->was_serving))
         return;
     core->parting.term_index = core->index;

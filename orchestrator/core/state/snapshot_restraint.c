@@ -74,6 +74,7 @@ static void visit_parting(struct visit *v, struct core *core)
     for (uint32_t i = 0; i < core->shape.replications; i++) {
         visit_bool(v, &replication_at(core, i)->is_read);
         visit_bool(v, &replication_at(core, i)->is_chosen);
+        visit_bool(v, &replication_at(core, i)->had_rival);
     }
 }
 
