@@ -96,6 +96,11 @@ void takeover_on_request(struct quorum *quorum, const Ephor__ClusterRequest *req
     ck_abort_msg("nobody asks for a takeover");
 }
 
+void takeover_stamp(const struct quorum *quorum, Ephor__Membership *m, Ephor__Origin origin)
+{
+    (void)quorum, (void)m, (void)origin;
+}
+
 int engine_transfer(struct engine *engine, uint32_t to)
 {
     (void)engine, (void)to;

@@ -132,6 +132,20 @@ static void apply_resolver(const struct core *core, struct controller_state *c, 
     text_copy(c->unresolved, sizeof(c->unresolved), f->presence.unresolved);
 }
 
+/* Two controllers that return to a sole voter would outvote it with results from the time apart. */
+static void doubt_returning_majority(struct core *core, const struct controller_state *returning)
+{
+    int32_t balance = 0;
+    if (core->rules < RULES_ALONE || !returning->is_missed || returning->votes)
+        return;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        if (core->controllers[i].is_member)
+            balance += core->controllers[i].is_missed ? 1 : -1;
+    for (int32_t i = 0; balance > 0 && i < core_node_count(core); i++)
+        if (core_node(core, i)->reach == REACH_UP)
+            evidence_expire_node(core, i, true);
+}
+
 void controllers_apply_presence(struct core *core, const struct fact *f, struct effects *effects)
 {
     char text[NAME_SIZE];
@@ -155,6 +169,7 @@ void controllers_apply_presence(struct core *core, const struct fact *f, struct 
         forget_reports(core, f->presence.controller); /* it began anew: it has to look again */
         c->is_blind = c->is_lagging = false;
     }
+    doubt_returning_majority(core, c);
     if (c->is_missed)
         journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, name, "is back");
     if (c->file != f->presence.file && f->presence.text[0] != '\0')
