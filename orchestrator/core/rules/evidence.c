@@ -93,11 +93,11 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
     }
 }
 
+/* A verdict may also change without a new opinion, when a controller no longer counts. */
 static bool has_just_expired(const struct core *core, const struct member *m)
 {
-    if (core_member_more(core, m)->was_restarted)
-        return is_stale(core, m) && m->since_ms == core->at_ms;
-    return core_member_more(core, m)->stale_until_ms == core->at_ms + RETURN_MS;
+    return (is_stale(core, m) && m->since_ms == core->at_ms) ||
+           core_member_more(core, m)->stale_until_ms == core->at_ms + RETURN_MS;
 }
 
 /* A check through an address may have failed only because the member behind it did. */
