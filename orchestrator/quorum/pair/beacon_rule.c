@@ -3,10 +3,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-enum {
-    VACANT_PROBES = 3,
-    LEFTOVER_MS = 5000, /* Leases of an abandoned history may outlast the reunion. */
-};
+enum { VACANT_PROBES = 3 };
 
 void beacon_write(const struct beacon *beacon, uint8_t bytes[BEACON_SIZE])
 {

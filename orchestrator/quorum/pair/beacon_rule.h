@@ -10,6 +10,8 @@
 #include "orchestrator/quorum/pair/gateway_rule.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
 
+enum { LEFTOVER_MS = 5000 }; /* Leases of an abandoned history may outlast the reunion. */
+
 enum beacon_rank {
     BEACON_UNABLE,   /* It cannot go on alone, and counts as gone. */
     BEACON_WAITING,  /* It is no sole voter: a follower, a keeper or a watcher. */

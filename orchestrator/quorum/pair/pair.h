@@ -64,6 +64,8 @@ struct pair {
     uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */
     Ephor__DroppedHistory *abandoned; /* the report of that history */
     Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
+    bool was_accompanied;                /* It has not been the sole voter ever since its start. */
+    int64_t rival_ms;                    /* when another history was last heard; 0: never */
     uint32_t partings_pending;
     bool is_return_proposed;
     struct history_request request;
@@ -127,6 +129,9 @@ const char *takeover_find_obstacle(const struct quorum *q);
 
 /* Would a takeover by a person hold the services with data? */
 bool takeover_may_be_stale(const struct quorum *q);
+
+/* May a node hold an address for another history? Beacons give a better answer. */
+bool takeover_may_have_rival(const struct quorum *q);
 
 /* Begins a generation in members that are about to be proposed, if their voters are new. */
 void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin origin);

@@ -263,7 +263,8 @@ void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead)
     if (!pair_beacons_are_used(q) || !lead->leading)
         return;
     int64_t until_ms = pair_beacons_own_until_ms(q);
-    lead->probes |= !b->view.is_vacant && (lead->keeping || b->view.doubted_ms != 0);
+    lead->probes |=
+        !b->view.is_vacant && (lead->keeping || is_sole_voter(q) || b->view.doubted_ms != 0);
     lead->announces = is_recent(q, b->rival_ms);
     if (cluster_is_alone(q)) /* Any limit makes the actor report the epochs of the nodes. */
         lead->acquire_until_ms = INT64_MAX;

@@ -75,6 +75,7 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
 {
     struct engine_status status;
     lead->unrivalled = lead->leading && q->term == q->pair.unrivalled_term;
+    lead->probes = lead->leading && !pair_beacons_are_used(q) && takeover_may_have_rival(q);
     if (!roster_is_pair_for(engine_members(q->engine), q->controller) &&
         !pair_fence_lacks_vote(engine_members(q->engine), q->controller))
         return;
