@@ -1,6 +1,6 @@
 # One command on a node. Constant program; everything else comes on standard input:
 #   node:   ready UPTIME BOOT EPOCH cluster
-#   leader: EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC [PARAMC [CLUSTER]]   the last one, if asked for it
+#   leader: EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC [PARAMC [CLUSTER [repair]]]   CLUSTER, if asked for it
 #           then ARGC lines, one argument each, and PARAMC lines NAME=VALUE
 #   node:   output lines of the command, each behind "| "
 #           exit N          how it ended (or how the same order ended before: never done twice)
@@ -9,6 +9,8 @@
 #           refused TEXT    nothing was done
 #           outranked EPOCH TEXT   likewise: who leads now has a later epoch
 # UPTIME and UNTIL are centiseconds of /proc/uptime. KEY names what the order is about.
+# With "repair", a controller without a leader sends it once, and ORDER is the end of its log. It has no number
+# of its own, so it is not remembered.
 # The arguments "ocf:PROVIDER:TYPE" and ACTION are those of an OCF resource agent, which gets the
 # parameters in its environment; its "restart" is stop and start, and its "restart-promoted" demote, both
 # of these, and promote.
@@ -24,7 +26,7 @@ read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
 now; ready=$uptime
 say "ready $uptime $boot $epoch cluster"
-read -r e b until order key timeout argc paramc cluster || exit 1
+read -r e b until order key timeout argc paramc cluster repair || exit 1
 paramc=${paramc:-0}
 case $e$until$order$timeout$argc$paramc in ''|*[!0-9]*) say "refused malformed numbers"; exit 1 ;; esac
 case $key in ''|*[!0-9A-Za-z._-]*) say "refused malformed key"; exit 1 ;; esac
@@ -74,7 +76,7 @@ case $since in ''|*[!0-9]*) since=$e ;; esac
 # to other orders.
 [ $((e - since)) -lt 500 ] || last=0
 if [ "$last" -gt "$order" ]; then say "refused a newer order was carried out (after a new installation, run there: cd $dir && rm -f epoch word order.*)"; exit 1; fi
-if [ "$last" -eq "$order" ]; then
+if [ "$last" -eq "$order" ] && [ "$repair" != repair ]; then
     case $result in
     begun) say "unknown" ;;
     *) say "exit $result" ;;
@@ -83,7 +85,7 @@ if [ "$last" -eq "$order" ]; then
 fi
 now
 [ "$uptime" -lt "$until" ] || { say "late"; exit 1; }
-remember "order.$key" "$order begun $e" ||
+[ "$repair" = repair ] || remember "order.$key" "$order begun $e" ||
     { say "refused cannot write $dir/order.$key: is the disk full, or read-only?"; exit 1; }
 # The clock of a paused machine stands still, so no deadline stops a command that the leader has given up. Before one
 # discards data, it has to know whether the leader sent it after the previous one had ended: see databases.md.
@@ -152,7 +154,7 @@ while kill -0 $reader 2>/dev/null && [ $n -lt 5 ]; do
     sleep 0.1 2>/dev/null || sleep 1
     n=$((n + 1))
 done
-remember "order.$key" "$order $status $e"
+[ "$repair" = repair ] || remember "order.$key" "$order $status $e"
 cat "$out"
 rm -f "$pipe" "$out"
 say "exit $status"

@@ -174,7 +174,11 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
             nodes_describe_holders(actor, &heard);
         heard.obeyed_term = nodes_obeyed_term(actor);
         heard.overload = actor->overload;
+        if (actor->is_keeping)
+            nodes_list_repairable(actor, &heard);
         link_send(actor->quorum, MESSAGE_OF(LEAD_HEARD, lead_heard, &heard), -1);
+        free(heard.obedient_nodes);
+        free(heard.missing_vips);
         actor->overload[0] = '\0';
     }
     if (m->body_case == EPHOR__MESSAGE__BODY_ORDERS)

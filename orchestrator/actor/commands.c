@@ -34,6 +34,12 @@ static bool is_command(const struct pending_order *pending)
            pending->kind == EPHOR__ORDER_KIND__DEMOTE || pending->kind == EPHOR__ORDER_KIND__REJOIN;
 }
 
+static bool may_begin(const struct pending_order *pending)
+{
+    const struct actor *actor = pending->actor;
+    return pending->is_repair ? actor->is_keeping && actor_may_extend(actor) : actor_may_act(actor);
+}
+
 static void end_command(struct pending_order *pending, Ephor__Result result, const char *text)
 {
     channel_close(pending->channel);
@@ -54,7 +60,7 @@ static void ask_again(struct pending_order *pending)
 /* Nothing was done. */
 static void end_undone(struct pending_order *pending, Ephor__Result result, const char *text)
 {
-    if (actor_may_act(pending->actor))
+    if (may_begin(pending))
         end_command(pending, result, text);
     else
         ask_again(pending);
@@ -68,7 +74,7 @@ static void send_command(struct pending_order *pending)
     const struct actor_node *node = actor_find_node(pending->actor, pending->node);
     const Ephor__Order *order = pending->order;
     char line[CHANNEL_LINE_MAX], cluster[24] = "";
-    if (!actor_may_act(pending->actor) || node == NULL || now_mono_ms() >= pending->deadline_ms) {
+    if (!may_begin(pending) || node == NULL || now_mono_ms() >= pending->deadline_ms) {
         ask_again(pending); /* commands_run knows how that ends */
         return;
     }
@@ -78,10 +84,11 @@ static void send_command(struct pending_order *pending)
         pending->ready.until_cs = 0;
     if (pending->ready.takes_cluster)
         text_format(cluster, sizeof(cluster), " %016" PRIx64, pending->actor->cluster);
-    text_format(line, sizeof(line), "%" PRIu64 " %s %" PRId64 " %" PRIu64 " %s %u %zu %zu%s",
-                pending->actor->term, pending->ready.boot, pending->ready.until_cs, pending->id,
-                pending->service, (order->timeout_ms + 999) / 1000, order->n_argv, order->n_params,
-                cluster);
+    text_format(line, sizeof(line), "%" PRIu64 " %s %" PRId64 " %" PRIu64 " %s %u %zu %zu%s%s",
+                pending->actor->term, pending->ready.boot, pending->ready.until_cs,
+                pending->is_repair ? order->repair_index : pending->id, pending->service,
+                (order->timeout_ms + 999) / 1000, order->n_argv, order->n_params, cluster,
+                pending->is_repair ? " repair" : "");
     bool fits = channel_send(pending->channel, line);
     for (size_t i = 0; i < order->n_argv && fits; i++)
         fits = channel_send(pending->channel, order->argv[i]);
@@ -235,11 +242,11 @@ static void end_late(struct pending_order *pending)
 void commands_run(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
-    for (struct pending_order *pending = actor->pending; pending != NULL && actor_may_act(actor);
+    for (struct pending_order *pending = actor->pending; pending != NULL && actor_may_extend(actor);
          pending = pending->next) {
         bool is_late = now_ms >= pending->deadline_ms;
-        if (!is_command(pending) || pending->is_reported || now_ms < pending->again_ms ||
-            (pending->channel != NULL && pending->is_asked))
+        if (!is_command(pending) || !may_begin(pending) || pending->is_reported ||
+            now_ms < pending->again_ms || (pending->channel != NULL && pending->is_asked))
             continue;
         if (pending->channel != NULL && !is_late) {
             if (pending->ready.is_received)
@@ -247,9 +254,10 @@ void commands_run(struct actor *actor)
             continue;
         }
         struct actor_node *node = actor_find_node(actor, pending->node);
-        if (is_late)
+        if (is_late || (pending->is_repair && pending->is_sent)) /* The node would repeat it. */
             end_late(pending);
-        else if (node != NULL && node->phase == NODE_OPEN && node_boot_is_logged(node))
+        else if (node != NULL && node->phase == NODE_OPEN &&
+                 (pending->is_for_any_boot || node_boot_is_logged(node)))
             begin_command(pending, node);
         else
             wait_for_node(pending, node);

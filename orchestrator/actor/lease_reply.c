@@ -90,7 +90,8 @@ static void judge_held(struct outcomes *outcomes, struct actor_node *node,
     pending->held_ms = node->received_ms;
     pending->least_lease_ms = pending->sent_lease_ms;
     /* Also if its node could not be reached before: a steady service's grant waits on. */
-    if (pending->acquire && (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE))
+    if (pending->acquire && !pending->is_repair &&
+        (!pending->is_reported || pending->told != EPHOR__RESULT__RESULT_DONE))
         lease_reply_done(outcomes, pending, EPHOR__RESULT__RESULT_DONE);
 }
 
@@ -98,6 +99,8 @@ static void judge_missing(struct outcomes *outcomes, struct pending_order *pendi
 {
     bool was_reported =
         pending->lost_reported_ms > 0 && now_mono_ms() - pending->lost_reported_ms <= LOST_AGAIN_MS;
+    if (pending->is_repair) /* It stays open until the quorum process has seen the address. */
+        pending->is_held = false;
     if ((pending->acquire && !pending->is_held) || !actor_may_act(pending->actor) || was_reported)
         return;
     pending->lost_reported_ms = now_mono_ms();
@@ -117,6 +120,7 @@ static void judge_orders(struct actor_node *node, uint64_t seq)
         if (pending->first_seq == 0)
             continue;
         bool holds = node_holds(node, pending->address);
+        pending->is_absent = !holds;
         if (pending->kind == EPHOR__ORDER_KIND__RELEASE) {
             has_progressed |= !holds && !pending->is_reported;
             has_more |= holds;

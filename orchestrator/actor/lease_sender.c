@@ -202,7 +202,8 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
 
 static bool may_acquire(const struct actor_node *node, const struct pending_order *pending)
 {
-    return node->may_acquire && node_boot_is_logged(node) && lease_ports_allow(node, pending);
+    return node->may_acquire && (pending->is_for_any_boot || node_boot_is_logged(node)) &&
+           lease_ports_allow(node, pending);
 }
 
 /* " +ADDRESS@DEV", " +ADDRESS@DEV/keep", or " ^ADDRESS@DEV/UNTIL" where it is guarded; with "?" in

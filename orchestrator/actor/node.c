@@ -127,7 +127,7 @@ static void free_node(struct actor_node *node)
     free(node);
 }
 
-/* An open session stays; a node that is waiting tries the new key at once. */
+/* An open session stays; a node without one tries the new key at once. */
 static void adopt_host_key(struct actor_node *node, const char *key)
 {
     if (strcmp(node->host_key == NULL ? "" : node->host_key, key) == 0)
@@ -135,6 +135,8 @@ static void adopt_host_key(struct actor_node *node, const char *key)
     free(node->host_key);
     node->host_key = strdup(key);
     PRE(node->host_key != NULL);
+    if (node->phase == NODE_CONNECTING)
+        node_close_session(node);
     if (node->phase == NODE_WAITING)
         timer_start(node->retry, 0, 0);
 }

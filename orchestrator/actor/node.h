@@ -208,6 +208,9 @@ void node_obeys(struct actor_node *node); /* it did what a hold line says */
 /* Do the holders of all addresses answer and obey? */
 void nodes_describe_holders(const struct actor *actor, Ephor__LeadHeard *heard);
 
+/* Fills in obedient_nodes and missing_vips. The caller frees the two arrays. */
+void nodes_list_repairable(const struct actor *actor, Ephor__LeadHeard *heard);
+
 /* ---- node_reach.c */
 void node_report_reach(struct actor_node *node, bool reachable, const char *text);
 void node_report_up(struct actor_node *node);

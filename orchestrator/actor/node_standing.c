@@ -8,6 +8,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
+#include <stdlib.h>
+
 enum {
     BACK_OFF_OPENED_MS = 400, /* it was there a moment ago */
     OUTRANKED_MS = 2000,      /* longer than it takes to learn that somebody else leads */
@@ -149,4 +151,25 @@ uint64_t nodes_obeyed_term(const struct actor *actor)
                 return 0;
     }
     return actor->term;
+}
+
+static void add_name(char ***names, size_t *count, char *name)
+{
+    char **grown = realloc(*names, (*count + 1) * sizeof(*grown));
+    if (grown == NULL)
+        return;
+    grown[(*count)++] = name;
+    *names = grown;
+}
+
+void nodes_list_repairable(const struct actor *actor, Ephor__LeadHeard *heard)
+{
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        if (node->phase != NODE_OPEN || node->outranked_term != 0 || node->frozen[0] != '\0')
+            continue;
+        add_name(&heard->obedient_nodes, &heard->n_obedient_nodes, node->name);
+        FOR_EACH_ORDER (node, pending)
+            if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) && pending->is_absent)
+                add_name(&heard->missing_vips, &heard->n_missing_vips, pending->vip);
+    }
 }

@@ -86,6 +86,14 @@ static void take_terms(struct pending_order *pending, const Ephor__Order *order)
     pending->wait_ms = order->wait_ms;
 }
 
+static void take_repair(struct pending_order *pending, const Ephor__Order *order)
+{
+    pending->is_repair = order->repair_index != 0;
+    pending->is_for_any_boot = order->any_boot;
+    if (pending->is_repair && pending->is_absent)
+        pending->is_held = false;
+}
+
 static void take_partners(struct pending_order *pending, const Ephor__Order *order)
 {
     PRE(order->n_partners <= PARTNERS_MAX);
@@ -127,7 +135,7 @@ static void renew_pending(struct pending_order *pending, const Ephor__Order *ord
     pending->first_seq = 0;
     pending->first_version = pending->actor->orders_version + 1;
     pending->promises_end_ms = 0;
-    pending->is_held = false;
+    pending->is_held = pending->is_absent = false;
     pending->lost_reported_ms = 0;
     pending->announced = 0;
     pending->announce_ms = 0;
@@ -187,6 +195,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         pending->is_listed = true;
         if (order->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)
             wait_for_next_answer(pending);
+        take_repair(pending, order);
         pending->acquire = order->acquire;
         pending->probe = order->probe && !pending->is_marker;
         pending->short_lease_ms = order->short_lease_ms;

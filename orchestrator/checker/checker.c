@@ -141,6 +141,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         close(fd); /* nobody sends one with these */
     if (m->body_case == EPHOR__MESSAGE__BODY_ASSIGNMENT)
         jobs_set_assignment(&checker->jobs, m->assignment);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_LIST_FAILED_CHECKS)
+        jobs_send_failed(&checker->jobs, checker->quorum);
     else if (m->body_case == EPHOR__MESSAGE__BODY_VERDICTS)
         jobs_take_verdicts(&checker->jobs, m->verdicts);
     else if (m->body_case == EPHOR__MESSAGE__BODY_PASSIVE_RESULTS)

@@ -91,6 +91,9 @@ void jobs_set_results(struct jobs *jobs, struct results *results);
  * it only after more than a minute run again soon. jobs_set_share must follow. */
 void jobs_repeat_failed(struct jobs *jobs);
 
+/* Lists the members' checks that a restart may cure. Without a leader, opinions get nowhere. */
+void jobs_send_failed(const struct jobs *jobs, struct link *quorum);
+
 /* Hand every known opinion to the reporter. */
 void jobs_report_all(struct jobs *jobs);
 

@@ -14,7 +14,7 @@ libchecker_a_SOURCES = \
 	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \
 	orchestrator/checker/job.c orchestrator/checker/jobs.h \
-	orchestrator/checker/jobs_adopt.c \
+	orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_failed.c \
 	orchestrator/checker/urgency.c orchestrator/checker/urgency.h \
 	orchestrator/checker/shared_checks.c orchestrator/checker/shared_checks.h \
 	orchestrator/checker/jobs_passive.c \

@@ -7,6 +7,7 @@
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/histories.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/repair_facts.h"
 #include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
@@ -243,6 +244,9 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                machine->core->rules >= RULES_TICKETS) {
         spent_tickets_add(&machine->spent_tickets, message->logout->ticket);
         journal_reply(effects, true, "logged out");
+    } else if (message->body_case == EPHOR__FACT__BODY_REPAIR &&
+               machine->core->rules >= RULES_ALONE) {
+        repair_facts_apply(machine->core, message->repair, effects);
     } else if (source_facts_include(message) && machine->core->rules >= RULES_DISCOVERY) {
         bool is_new = source_facts_apply(machine, message, effects);
         if (adopted != NULL)

@@ -49,6 +49,10 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c \
 	orchestrator/quorum/pair/dropped_file.c orchestrator/quorum/pair/dropped_file.h \
 	orchestrator/quorum/pair/takeover.c \
+	orchestrator/quorum/pair/repair_file.c orchestrator/quorum/pair/repair_file.h \
+	orchestrator/quorum/pair/repair_log.c orchestrator/quorum/pair/repair_log.h \
+	orchestrator/quorum/pair/repair_rule.c orchestrator/quorum/pair/repair_rule.h \
+	orchestrator/quorum/pair/repairs.c orchestrator/quorum/pair/repairs.h \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/peers/message_permissions.h \
 	orchestrator/quorum/peers/passive.c orchestrator/quorum/peers/passive.h \
 	orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/peers.h \

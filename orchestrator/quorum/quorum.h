@@ -24,6 +24,7 @@
 #include "orchestrator/quorum/mesh/mesh.h"
 #include "orchestrator/quorum/orderly_stop.h"
 #include "orchestrator/quorum/pair/pair.h"
+#include "orchestrator/quorum/pair/repairs.h"
 #include "orchestrator/quorum/peers/retired.h"
 #include "orchestrator/quorum/policy/login_tests.h"
 #include "orchestrator/quorum/policy/policy_proposals.h"
@@ -93,6 +94,7 @@ struct quorum {
     struct leader_handover handover;
     struct pair pair;
     struct roll_work roll;
+    struct repairs repairs;
     struct observers *observers;
     struct connectivity connectivity;
     uint64_t grafted_objects; /* Discovery has rebuilt so many since the last snapshot. */

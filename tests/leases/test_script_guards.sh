@@ -91,6 +91,10 @@ expect order "$good" idle "a newer order" "order.web=43 0 201"
 expect order "$good" acts "exit 0" "order.web=43 0 200"
 expect order "$good" idle outranked epoch=701
 expect order "$good" idle "cluster mail" "cluster=22 mail"
+expect order "$good repair" acts "exit 0" "cluster=11 shop" "order.web=42 3 699"
+expect order "$good" idle "exit 3" "order.web=$(cat "$dir/order.web")"
+expect order "$good repair" idle "a newer order" "order.web=43 0 700"
+expect order "$good repair" idle outranked epoch=701
 expect order "$good" idle frozen freeze=work
 
 end_test

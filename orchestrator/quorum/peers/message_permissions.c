@@ -78,6 +78,7 @@ int message_check_permission(const struct callers *callers, Ephor__Role role,
         return judge_status(callers, m, fd, e);
     if (role == EPHOR__ROLE__CHECKER)
         may = kind == EPHOR__FACT__BODY_OPINIONS ||
+              m->body_case == EPHOR__MESSAGE__BODY_FAILED_CHECKS ||
               m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE ||
               m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBED ||
               m->body_case == EPHOR__MESSAGE__BODY_HOSTS_RETURNED ||

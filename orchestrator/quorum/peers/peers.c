@@ -39,6 +39,7 @@ static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
     q->resignation.obeyed_term = heard->obeyed_term;
     pair_on_lead_heard(q, heard);
     pair_beacons_outbid(q, heard->outranked_epoch);
+    repairs_on_lead_heard(q, heard);
 }
 
 static void take_link_probed(struct quorum *q, const Ephor__LinkProbed *probed)
@@ -113,8 +114,9 @@ static void take_proposal(struct peer *peer, const Ephor__Propose *propose)
         note_own_host(q, fact->reach);
         pair_fence_on_reach(q, fact->reach);
     }
-    /* The outcome of a tie-breaker is no fact, because the core has not ordered it. */
-    if (fact->body_case == EPHOR__FACT__BODY_OUTCOME && pair_fence_on_outcome(q, fact->outcome))
+    /* The outcome of a tie-breaker or a repair is no fact, because the core has not ordered it. */
+    if (fact->body_case == EPHOR__FACT__BODY_OUTCOME &&
+        (pair_fence_on_outcome(q, fact->outcome) || repairs_on_outcome(q, fact->outcome)))
         reply_to_proposal(peer->link, propose->sequence, ERR_OK, "");
     else
         proposals_add(q, PROPOSAL_FORWARDED, fact, peer, propose->sequence, NULL);
@@ -145,6 +147,8 @@ static void on_message(void *data, const Ephor__Message *m, int fd)
         relay_send(peer->quorum, m->relayed_results);
     if (m->body_case == EPHOR__MESSAGE__BODY_FORECASTS)
         forward_trends(peer->quorum, m->forecasts);
+    if (m->body_case == EPHOR__MESSAGE__BODY_FAILED_CHECKS)
+        repairs_on_failed_checks(peer->quorum, m->failed_checks);
     if (m->body_case == EPHOR__MESSAGE__BODY_CHECKER_STATE)
         take_checker_state(peer->quorum, m->checker_state);
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD)

@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/proto/envelope.h"
+#include "orchestrator/quorum/pair/repair_rule.h"
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -59,14 +60,14 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
 
 static bool is_active_there(const struct order_list *list, const struct order *order)
 {
-    const struct core *core = list->quorum->machine.core;
+    const struct core *core = quorum_newest(list->quorum)->core;
     int32_t active = core_service(core, order->service)->active;
     return active != NONE && core_member(core, active)->node == order->node;
 }
 
 static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
 {
-    Ephor__Service *service = machine_service(&list->quorum->machine, order->service);
+    Ephor__Service *service = machine_service(quorum_newest(list->quorum), order->service);
     list->orders[list->count - 1].service = service;
     list->is_cut |= service == NULL;
     const Ephor__Action *action =
@@ -266,7 +267,34 @@ static void keep_guard(const struct core *applied, const struct vip *vip, Ephor_
     to->lease_ms = old->granted_lease_ms;
 }
 
-/* Without a leader nothing is acquired or released. A hold line removes what it does not name, so
+static void mark_repair(const struct quorum *q, int32_t service, Ephor__Order *to)
+{
+    to->repair_index = quorum_newest(q)->index;
+    to->any_boot = repair_is_stateless(quorum_newest(q)->core, service);
+}
+
+static void add_kept_restart(struct order_list *list)
+{
+    struct repair_restart *restart = &list->quorum->repairs.restart;
+    int32_t member = repairs_find_restart(list->quorum);
+    if (member == NONE)
+        return;
+    const struct member *m = core_member(quorum_newest(list->quorum)->core, member);
+    const struct order order = {.kind = ORDER_RESTART, .service = m->service, .node = m->node};
+    Ephor__Order *to = next_order(list);
+    list->is_cut |= to == NULL;
+    if (to == NULL)
+        return;
+    to->kind = EPHOR__ORDER_KIND__RESTART;
+    to->id = restart->order;
+    to->node = restart->node;
+    to->service = restart->service;
+    to->left_ms = restart->begin_until_ms - now_mono_ms();
+    mark_repair(list->quorum, m->service, to);
+    fill_command(list, &order, to);
+}
+
+/* Without a leader nothing is granted or released. A hold line removes what it does not name, so
  * it also names an address without a lease whose release is in the log. */
 static void add_kept_order(void *data, const struct order *order)
 {
@@ -282,8 +310,14 @@ static void add_kept_order(void *data, const struct order *order)
     if (order->kind != ORDER_HOLD && vip->granted_lease_ms != 0)
         return;
     add_order(data, &extension);
-    if (!list->is_cut)
-        keep_guard(list->quorum->machine.core, vip, &list->orders[list->count - 1].message);
+    if (list->is_cut)
+        return;
+    Ephor__Order *to = &list->orders[list->count - 1].message;
+    keep_guard(list->quorum->machine.core, vip, to);
+    if (repairs_restore(list->quorum, order->vip)) {
+        to->acquire = to->probe = true;
+        mark_repair(list->quorum, vip->service, to);
+    }
 }
 
 /* The Lead limits when it may begin, and the devices have their own timeouts. */
@@ -353,6 +387,7 @@ void peers_send_orders(struct quorum *q, bool always)
     struct order_list list = {.quorum = q};
     core_orders(core, q->pair.is_leaderless ? add_kept_order : add_led_order, &list);
     add_tie_breaker(&list);
+    add_kept_restart(&list);
     uint64_t digest = digest_orders(&list);
     if (!list.is_cut && (always || digest != q->orders_digest)) {
         send_orders(q, &list);

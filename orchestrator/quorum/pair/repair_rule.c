@@ -1,0 +1,113 @@
+#include "orchestrator/quorum/pair/repair_rule.h"
+
+#include "orchestrator/base/lease_name.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/pause.h"
+
+static bool has_roles(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    return s->can_promote || s->can_demote || replication_of(core, service) != NULL;
+}
+
+static bool has_data(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    return has_roles(core, service) || service_has_stop(s) || s->fencing == FENCING_REQUIRED;
+}
+
+bool repair_is_stateless(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service);
+    for (int32_t i = 0; core_service(core, service)->is_tied && i < core_service_count(core); i++)
+        if (dependency_head(core, i) == head && has_data(core, i))
+            return false;
+    return !has_data(core, service);
+}
+
+/* The log cannot learn that a file "freeze" was removed, so the caller looks for its own. */
+bool repair_is_paused(const struct keeper *k)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct controller_state *c = &k->newest->controllers[seat - 1];
+        if (seat != k->seat && c->is_member && c->frozen[0] != '\0')
+            return true;
+    }
+    return k->newest->is_paused || k->newest->rules < RULES_ALONE;
+}
+
+static bool may_repair(const struct keeper *k, int32_t member)
+{
+    const struct core *core = k->newest;
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    if (repair_is_paused(k) || s->is_observed || pause_of(core, m->service) != NULL ||
+        pause_on(core, m->node, m->service) != NULL)
+        return false;
+    if (node->in_maintenance || node->fence != FENCE_IDLE)
+        return false;
+    if ((s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
+        !core_is_active(core, member) || s->is_stop_failed ||
+        unconfirmed_stop_find(core, s) != NONE)
+        return false;
+    return k->is_current || repair_is_stateless(core, m->service);
+}
+
+/* GRANT-FIRST. A holder confirms only a committed grant. Of two grants to the same node, the first
+ * one is enough, unless the address can have moved away and back by itself. */
+static bool is_grant_committed(const struct keeper *k, const struct vip *vip)
+{
+    if (vip->phase != VIP_GRANTED || vip->order <= k->committed->index)
+        return vip->phase == VIP_GRANTED || vip->phase == VIP_HELD;
+    int32_t found = core_find_vip(k->committed, vip->name);
+    const struct vip *old = found == NONE ? NULL : core_vip(k->committed, found);
+    return old != NULL && old->phase == VIP_HELD && old->holder == vip->holder &&
+           k->committed->policy_index == k->newest->policy_index &&
+           !core_service(k->newest, vip->service)->is_spread;
+}
+
+bool repair_may_restore(const struct keeper *k, int32_t i)
+{
+    const struct vip *vip = core_vip(k->newest, i);
+    if (vip->service == NONE || !is_grant_committed(k, vip))
+        return false;
+    /* A probe has to be able to find another holder, and a mistake has to end with the lease. */
+    if (!k->is_current &&
+        (vip->granted_lease_ms == 0 || vip->has_provider || lease_is_marker(vip->interface)))
+        return false;
+    int32_t member = dependency_member_on(k->newest, vip->service, vip->holder);
+    return member != NONE && may_repair(k, member);
+}
+
+static bool has_budget(const struct keeper *k, const struct member *m, int64_t age_ms,
+                       const struct budget *own)
+{
+    const struct service_settings *settings = service_settings(core_service(k->newest, m->service));
+    const struct budget *logged = &core_member_more(k->newest, m)->restarts;
+    int64_t failed_ms = k->at_ms - age_ms;
+    if ((m->step != STEP_IDLE && failed_ms < m->wake_ms) ||
+        budget_used(own, failed_ms, settings->restart_grace_ms) > 0)
+        return false;
+    return budget_used(logged, k->at_ms, settings->restart_window_ms) +
+               budget_used(own, k->at_ms, settings->restart_window_ms) <
+           settings->restart_budget;
+}
+
+bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const struct budget *own)
+{
+    const struct core *core = k->newest;
+    const struct check *check = core_check(core, i);
+    if (check->scope != SCOPE_MEMBER || !check_has_power(check) ||
+        (check->agree == AGREE_NUMBER && check->agree_count > 1))
+        return false;
+    const struct member *m = core_member(core, check->target);
+    const struct service *s = core_service(core, m->service);
+    /* Only a leader compares the data of a primary, and starts services in their order. */
+    if (has_roles(core, m->service) || (s->is_tied && has_data(core, m->service)))
+        return false;
+    return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
+}
