@@ -319,6 +319,7 @@ test_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=free
 test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \
+	tests/pair/test_repair_rule.c \
 	tests/pair/pair_fixture.c tests/pair/pair_fixture.h
 test_gateway_rule_SOURCES += tests/pair/test_resignation.c tests/pair/test_beacons.c
 test_gateway_rule_SOURCES += tests/pair/test_lineage.c tests/pair/test_core_data_hold.c tests/pair/test_histories.c

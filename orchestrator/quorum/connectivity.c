@@ -130,6 +130,7 @@ void connectivity_on_checker(struct connectivity *connectivity, const Ephor__Che
         connectivity->canaries++;
         connectivity->canaries_up += state->canaries[i]->up ? 1 : 0;
     }
+    connectivity->is_online = connectivity->canaries_up > 0 || state->n_canaries == 0;
     if (connectivity->canaries_up > 0)
         connectivity->canary_reports = 0;
     else if (connectivity->canary_reports < CANARY_REPORTS)

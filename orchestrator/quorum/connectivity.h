@@ -18,6 +18,7 @@ struct connectivity {
     uint32_t node_count;
     uint32_t canaries, canaries_up;
     uint32_t canary_reports; /* since the last one in which a canary answered */
+    bool is_online;          /* A canary answers, or the checker has reported that it has none. */
     bool had_checkers;       /* all of them were there once */
     int64_t standby_ms;      /* when a lone leader last saw another voter in the engine; 0: never */
 };

@@ -53,6 +53,7 @@ import operate  # noqa: E402,F401
 import leading  # noqa: E402,F401
 import outages  # noqa: E402,F401
 import pair  # noqa: E402,F401
+import pair_alone  # noqa: E402,F401
 import pair_beacons  # noqa: E402,F401
 import pair_data  # noqa: E402,F401
 import pair_fence  # noqa: E402,F401

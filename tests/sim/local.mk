@@ -16,6 +16,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_discovery.c tests/sim/whole_discovery.h \
 	tests/sim/whole_sites.c tests/sim/whole_sites.h tests/sim/whole_takeover.c \
 	tests/sim/whole_clients.c tests/sim/whole_health.c tests/sim/whole_health.h \
+	tests/sim/whole_repairs.c tests/sim/whole_repairs.h \
 	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
 	tests/sim/whole_forks.c tests/sim/whole_forks.h tests/sim/whole_forks_check.c tests/sim/whole_files.c \
 	tests/sim/whole_votes.c tests/sim/whole_votes.h \
@@ -58,6 +59,8 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job_window.c \
 	orchestrator/quorum/members/votes.c orchestrator/quorum/pair/resignation.c \
 	orchestrator/checker/jobs.c \
+	orchestrator/quorum/pair/repair_log.c orchestrator/quorum/pair/repair_rule.c orchestrator/quorum/pair/repairs.c \
+	orchestrator/checker/jobs_failed.c \
 	orchestrator/checker/job_items.c \
 	orchestrator/checker/job_opinion.c \
 	orchestrator/checker/job.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \

@@ -28,6 +28,7 @@ struct whole_command {
     int32_t service;
     int64_t ready_cs, until_cs;
     bool overlaps; /* EPHOR_ORDER_OVERLAPS */
+    bool is_repair;
     int64_t argc;
 };
 
@@ -68,6 +69,7 @@ static bool parse_command(struct whole_command *command, const char *line)
         !text_parse_int(words[3], 0, INT64_MAX, &order) ||
         !text_parse_int(words[6], 0, 8, &command->argc))
         return false;
+    command->is_repair = strstr(line, " repair") != NULL;
     command->epoch = (uint64_t)epoch;
     command->order = (uint64_t)order;
     text_copy(command->boot, sizeof(command->boot), words[1]);
@@ -113,7 +115,7 @@ static void on_command_end(struct whole_call *call)
     char line[32];
     if (status == 0 && !do_verb(command))
         status = 1;
-    if (done->order == command->order)
+    if (done->order == command->order && !command->is_repair)
         done->status = status;
     done->end_cs = whole_node_uptime_cs(node);
     snprintf(line, sizeof(line), "exit %d", status);
@@ -161,7 +163,7 @@ static void carry_out(struct whole_command *command)
         report_end(command, text);
     } else if (last > command->order) {
         report_end(command, "refused a newer order was carried out");
-    } else if (last == command->order && !WHOLE_NODE_FORGETS_ORDERS) {
+    } else if (last == command->order && !command->is_repair && !WHOLE_NODE_FORGETS_ORDERS) {
         snprintf(text, sizeof(text), "exit %d", done->status);
         report_end(command, done->status < 0 ? "unknown" : text);
     } else if (whole_node_uptime_cs(node) >= command->until_cs) {
@@ -169,9 +171,11 @@ static void carry_out(struct whole_command *command)
         report_end(command, "late");
     } else {
         command->overlaps = done->end_cs > command->ready_cs;
-        *done = (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
+        if (!command->is_repair)
+            *done = (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
         whole->totals->commands++;
-        whole_check_command(node, command->service, command->order, command->verb, command->epoch);
+        whole_check_command(node, command->service, command->is_repair ? 0 : command->order,
+                            command->verb, command->epoch);
         if (strcmp(command->verb, "restart") == 0)
             interrupt_service(command);
         int64_t most_us = command->primary != NULL ? REJOIN_MAX_US : COMMAND_MAX_US;

@@ -4,6 +4,7 @@
 #include "tests/sim/whole_pair.h"
 
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_repairs.h"
 
 #include <string.h>
 
@@ -207,6 +208,7 @@ static const struct kind {
 } kinds[] = {{"reboot", run_reboot, true},
              {"cable", run_cable, true},
              {"restart", run_restart, true},
+             {"repairs", whole_repairs_run, true},
              {"duel", run_duel, false},
              {"return", run_return, false},
              {"release", run_release, false},
@@ -237,6 +239,10 @@ void whole_pair_choose(struct whole *whole)
     whole->profile.has_fences = whole->profile.scenario == WHOLE_FENCED_PAIR;
     whole->profile.guarded_lease_ms = 1000;
     whole->profile.lease_ms = 3000;
+    if (kind_of(whole)->run == whole_repairs_run) {
+        whole->profile.has_restart = true;
+        whole->profile.restart_budget = 2;
+    }
     if (kind_of(whole)->run == run_duel && sim_percent(&whole->world->random, 50))
         whole->profile.guarded_lease_ms = whole->profile.lease_ms = 15000;
 }

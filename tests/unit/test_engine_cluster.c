@@ -406,3 +406,26 @@ TEST(closing_answers_those_that_wait)
 }
 
 SUITE(.setup = set_up, .teardown = tear_down);
+
+/* In the second row the journal is that of another history. */
+TEST(a_start_without_a_leader_applies_the_log_up_to_its_journal, .rows = 2)
+{
+    struct engine_status status;
+    grow_to(3);
+    world.nodes[2].snapshots = false;
+    propose(4);
+    run_until(all_agree);
+    engine_status(world.nodes[2].engine, &status);
+    const struct journal_row row = {.index = status.applied_index - 1,
+                                    .term = status.term + (uint64_t)_i};
+    engine_journal(world.nodes[2].engine, &row);
+    for (uint32_t id = 3; id >= 1; id--)
+        stop(id);
+    start(2);
+    ck_assert_uint_eq(engine_commit_index(world.nodes[2].engine),
+                      _i == 0 ? row.index : status.snapshot_index);
+    ASSERT_EVENTUALLY(world.loop, _i == 1 || world.nodes[2].index == row.index);
+    start(1);
+    propose(2 * TRAILING);
+    run_until(all_agree);
+}

@@ -412,3 +412,43 @@ TEST(a_node_without_ssh_is_a_warning_in_all_tables)
     ck_assert(page_says(&play, "/nodes/n3", "n3 <span class=\"state warning"));
     feed_close(&play.feed);
 }
+
+static const struct {
+    const char *advice;
+    bool can_take_over, risks_data, is_disk_full, has_no_vote;
+} remedies[] = {
+    {"'ephorctl cluster recover'", .can_take_over = false},
+    {"'ephorctl cluster takeover' here", .can_take_over = true},
+    {"'ephorctl cluster takeover' here", .can_take_over = true, .has_no_vote = true},
+    {"takeover --accept-loss' here", .can_take_over = true, .risks_data = true},
+    {"free some space", .can_take_over = true, .is_disk_full = true},
+};
+
+TEST(without_a_leader_the_advice_fits_the_state, .rows = COUNT_OF(remedies))
+{
+    struct play play;
+    struct quorum_loss loss;
+    struct diagnosis d;
+    open_leaderless(&play);
+    Ephor__FeedState *state = play.feed.state;
+    state->can_take_over = remedies[_i].can_take_over;
+    state->takeover_risks_data = remedies[_i].risks_data;
+    play.feed.is_storage_ok = !remedies[_i].is_disk_full;
+    for (size_t i = 0; i < 2 && remedies[_i].has_no_vote; i++)
+        state->members->members[i]->kind = EPHOR__MEMBER_KIND__LEARNER;
+    quorum_loss_read(&play.feed, &loss);
+    quorum_loss_diagnose(&play.feed, &loss, &d);
+    ck_assert_msg(strstr(d.next, remedies[_i].advice) != NULL, "%s", d.next);
+    feed_close(&play.feed);
+}
+
+TEST(a_controller_that_waits_to_join_was_not_removed)
+{
+    struct play play;
+    open_leaderless(&play);
+    play.feed.state->members->next_id = 2;
+    play.feed.state->members->n_members = 0;
+    ck_assert(!quorum_loss_is_removed(&play.feed));
+    play.feed.state->members->n_members = 3;
+    feed_close(&play.feed);
+}

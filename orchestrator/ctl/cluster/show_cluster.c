@@ -126,7 +126,7 @@ static void print_pair(const json_t *cluster)
         puts("One controller has taken over; the other one gets its vote back when it has caught "
              "up.");
     else if (json_flag(pair, "keeping"))
-        puts("This controller keeps the addresses where they are, but cannot move or restart "
+        puts("This controller keeps the addresses where they are, but cannot move "
              "anything.\nIf the other machine is off, run 'ephorctl cluster takeover'.");
     else if (!has_tie_breaker(cluster))
         puts("Each controller keeps the addresses without the other. There is no tie-breaker: if "

@@ -1,5 +1,6 @@
 /* The cluster as the status process shows it: members, links, progress, who was refused. */
 #include "orchestrator/base/contract.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
@@ -27,6 +28,20 @@ static Ephor__Certificate *feed_certificate(const struct mesh_certificate *shown
     return to;
 }
 
+/* The kernel keeps the links of a controller that hangs or has lost its disk. A candidate asks all
+ * voters regularly, and a sole voter would send heartbeats. */
+static bool is_silent(const struct quorum *q, const Ephor__ClusterMember *member)
+{
+    enum { SILENT_ELECTIONS = 6 };
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    bool expects = strstr(status.role, "candidate") != NULL || q->pair.is_leaderless ||
+                   roster_voters(engine_members(q->engine)) == 1;
+    return expects && status.leader == 0 && status.external == NULL && q->is_storage_ok &&
+           member->kind != EPHOR__MEMBER_KIND__LEARNER && member->seat <= CONTROLLERS_MAX &&
+           now_mono_ms() - q->heard_ms[member->seat] > SILENT_ELECTIONS * q->fresh_ms;
+}
+
 static Ephor__FeedPeer *feed_peer(const struct quorum *q, const Ephor__ClusterMember *member)
 {
     Ephor__FeedPeer *to = malloc(sizeof(*to));
@@ -36,6 +51,10 @@ static Ephor__FeedPeer *feed_peer(const struct quorum *q, const Ephor__ClusterMe
     ephor__feed_peer__init(to);
     to->id = member->id;
     to->connected = q->mesh != NULL && mesh_is_connected(q->mesh, member->id, &text);
+    if (to->connected && is_silent(q, member)) {
+        to->connected = false;
+        text = "no answer: it hangs, or its disk fails";
+    }
     to->text = strdup(text);
     to->answered_ms = -1;
     if (q->mesh != NULL) {

@@ -48,6 +48,13 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
     ephor__talk__free_unpacked(talk, NULL);
 }
 
+static void note_heard(struct quorum *q, uint32_t id)
+{
+    uint32_t seat = cluster_seat_of(q, id);
+    if (seat <= CONTROLLERS_MAX)
+        q->heard_ms[seat] = now_mono_ms();
+}
+
 static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const uint8_t *bytes,
                      size_t size)
 {
@@ -56,7 +63,8 @@ static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const
         observers_on_frame(q->observers, from, bytes, size);
     } else if (channel == MESH_LOG) {
         if (votes_may_exchange(q, from))
-            engine_receive(q->engine, from, bytes, size);
+            note_heard(q, from);
+        engine_receive(q->engine, from, bytes, size);
         leader_change_look(q);
     } else {
         on_talk(q, from, bytes, size);
@@ -69,6 +77,7 @@ static void on_connected(void *data, uint32_t id, enum mesh_channel channel)
     if (channel == MESH_WATCH) {
         observers_on_linked(q->observers, id);
     } else if (channel == MESH_LOG) {
+        note_heard(q, id);
         engine_connected(q->engine, id);
     } else if (id == q->leader) {
         proposals_restart(q);

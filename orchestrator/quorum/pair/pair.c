@@ -123,6 +123,8 @@ void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
     pair->has_report = true;
     pair->holds_reached = heard->holds_reached;
     pair->holds_unreached = heard->holds_unreached;
+    pair->holds_all = heard->holds_present > 0 &&
+                      heard->holds_present >= heard->holds_reached + heard->holds_unreached;
     engine_status(q->engine, &status);
     /* A candidate whose vote is still on its way to the disk needs no further term. */
     if (pair->holds_reached > 0 && !status.has_own_vote)
@@ -141,7 +143,7 @@ static void stop_keeping(struct quorum *q)
     drop_ahead(pair);
     if (!pair->is_leaderless)
         return;
-    pair->is_leaderless = pair->has_report = pair->is_reconnecting = false;
+    pair->is_leaderless = pair->has_report = pair->holds_all = pair->is_reconnecting = false;
     pair->term = pair->orders_index = 0;
     pair->holds_reached = pair->holds_unreached = 0;
     pair->linked_ms = pair->stand_ms = pair->stand_pause_ms = 0;

@@ -50,6 +50,7 @@ struct pair {
     bool is_reconnecting;    /* for the next Lead */
     bool has_report;         /* of the actor, about the holders: */
     uint32_t holds_reached, holds_unreached;
+    bool holds_all;    /* They have confirmed every address. */
     int64_t linked_ms; /* since when the other controller is linked again; 0: it is not */
     int64_t stand_ms, stand_pause_ms; /* when it may outbid the other controller, and next time */
 

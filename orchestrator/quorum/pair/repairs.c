@@ -42,6 +42,9 @@ static uint64_t find_term(const struct quorum *q)
     if (!q->pair.is_leaderless || q->machine.core == NULL || q->freeze.text[0] != '\0' ||
         q->stop.has_begun || q->repairs.log.retry_ms != 0 || !may_extend(q))
         return 0;
+    /* A machine that was switched off for a pulled cable would hear no answer to its probes. */
+    if (engine_members(q->engine)->fences && !q->repairs.is_current && !q->connectivity.is_online)
+        return 0;
     const struct keeper keeper = describe_keeper(q);
     return repair_is_paused(&keeper) ? 0 : q->pair.term;
 }
@@ -230,7 +233,8 @@ static void note_contact(struct quorum *q)
     engine_status(q->engine, &status);
     if (!q->pair.fence.has_met || has_stalled(q) || (q->pair.is_leaderless && !may_extend(q)))
         r->is_current = false;
-    else if (now_mono_ms() - status.proven_ms < q->fresh_ms && q->machine.term == status.term)
+    else if (status.proven_ms != 0 && now_mono_ms() - status.proven_ms < q->fresh_ms &&
+             q->machine.term == status.term)
         r->is_current = true;
 }
 

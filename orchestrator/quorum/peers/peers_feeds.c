@@ -485,8 +485,9 @@ void peers_send_state(struct quorum *q)
 {
     Ephor__FeedState feed = EPHOR__FEED_STATE__INIT;
     feed.leading = q->is_leading;
-    feed.keeping = q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() &&
-                   q->pair.holds_reached > 0 && q->pair.holds_unreached == 0;
+    feed.keeping =
+        q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() && q->pair.holds_all;
+    feed.repairs = q->repairs.term != 0;
     feed.tie_breaker_problem = q->pair.problem;
     feed.term = q->term;
     feed.commit_index = q->engine == NULL ? 0 : engine_commit_index(q->engine);

@@ -315,7 +315,8 @@ static void add_kept_order(void *data, const struct order *order)
     Ephor__Order *to = &list->orders[list->count - 1].message;
     keep_guard(list->quorum->machine.core, vip, to);
     if (repairs_restore(list->quorum, order->vip)) {
-        to->acquire = to->probe = true;
+        to->acquire = true;
+        to->probe = !list->quorum->repairs.is_current || !vip->is_proven;
         mark_repair(list->quorum, vip->service, to);
     }
 }

@@ -73,8 +73,9 @@ uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
         add_text(item, "all %sservices still work; ",
                  counts.down + counts.unknown > 0 ? "other " : "");
     quorum_loss_diagnose(view->feed, &view->loss, &diagnosis);
-    add_text(item, "there is no quorum, so nothing %s restarted or moved; %s",
-             counts.down > 0 ? "is" : "would be", diagnosis.evidence);
+    add_text(item, "there is no quorum, so nothing %s %smoved; %s",
+             counts.down > 0 ? "is" : "would be", view->loss.is_repaired ? "" : "restarted or ",
+             diagnosis.evidence);
     text_copy_words(item->advice, sizeof(item->advice), diagnosis.next);
     return counts.down;
 }

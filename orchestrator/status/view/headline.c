@@ -30,7 +30,11 @@ static void write_loss_headline(struct view *view)
     uint32_t down = counts.down, total = view->core->shape.services;
     const char *what =
         quorum_loss_is_short(&view->loss) ? _("No quorum") : _("No controller leads");
-    if (down + counts.unknown == 0)
+    if (view->loss.is_repaired)
+        text_format(view->headline, sizeof(view->headline),
+                    _("%s: no service can move; %u working, %u down, %u unknown"), what,
+                    counts.working, down, counts.unknown);
+    else if (down + counts.unknown == 0)
         text_format(view->headline, sizeof(view->headline),
                     _("%s: all services still work, but none would be restarted or moved"), what);
     else if (down == 0)

@@ -158,28 +158,27 @@ void leaderless_describe(const struct view *view, int32_t service, char text[LIN
     else if (e.sighting == SIGHTING_DOWN && e.vip != NULL)
         text_format(text, LINE_SIZE,
                     _("clients cannot reach it: its address %s fails its check from %s, and "
-                      "without a leader it is not restored"),
+                      "without a leader it cannot move"),
                     e.vip->address, self);
     else if (e.sighting == SIGHTING_DOWN)
         text_format(text, LINE_SIZE, _("it is down on %s, and without a leader it cannot move"),
                     core_node(view->core, core_member(view->core, e.member)->node)->name);
     else if (is_still_down(view, service, e.sighting))
-        text_copy(text, LINE_SIZE,
-                  _("it was down when the last leader was lost, and without a leader it is not "
-                    "restarted or moved"));
+        text_copy(
+            text, LINE_SIZE,
+            _("it was down when the last leader was lost, and without a leader it cannot move"));
     else if (e.sighting == SIGHTING_WORKS)
         text_format(text, LINE_SIZE,
-                    _("it still works, as checked from %s; without a leader it would not be "
-                      "restarted or moved"),
+                    _("it still works, as checked from %s; without a leader it would not be moved"),
                     self);
     else if (e.vip != NULL)
         text_format(text, LINE_SIZE,
                     _("its checks succeed, but %s cannot see whether its address %s still answers; "
-                      "without a leader it would not be restarted or moved"),
+                      "without a leader it would not be moved"),
                     self, e.vip->address);
     else
         text_format(text, LINE_SIZE,
                     _("it is unknown whether it still works, because %s has no recent result of "
-                      "its checks; without a leader it would not be restarted or moved"),
+                      "its checks; without a leader it would not be moved"),
                     self);
 }

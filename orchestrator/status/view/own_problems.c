@@ -47,7 +47,9 @@ void findings_add_own(struct view *view)
     quorum_loss_diagnose(feed, &view->loss, &d);
     if (d.kind != DIAGNOSIS_NONE && view->core != NULL)
         *view_add_note(view, STATE_CRITICAL, "ephor",
-                       "there is no leader, so no service is restarted or moved") = d;
+                       view->loss.is_repaired
+                           ? "there is no leader, so no service is moved"
+                           : N_("there is no leader, so no service is restarted or moved")) = d;
     else if (!view_is_ready(feed, why) && !view_is_observer(feed))
         view_add_note(view, view->core == NULL ? STATE_UNKNOWN : STATE_CRITICAL, "ephor", "%s%s",
                       why, view->core == NULL ? "" : _("; the data shown is outdated"));

@@ -44,7 +44,8 @@ bool quorum_loss_is_removed(const struct feed *feed)
     const Ephor__FeedState *state = feed->is_linked ? feed->state : NULL;
     uint32_t others = 0, rejecting = 0;
     bool is_member = false;
-    if (state == NULL || state->members == NULL || state->looks != NULL || feed_is_fresh(feed))
+    if (state == NULL || state->members == NULL || state->members->n_members == 0 ||
+        state->looks != NULL || feed_is_fresh(feed))
         return false;
     for (size_t i = 0; i < state->members->n_members; i++) {
         const Ephor__ClusterMember *member = state->members->members[i];
@@ -75,13 +76,14 @@ void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
         quorum_loss_is_removed(feed))
         return;
     loss->is_kept = state->keeping;
+    loss->is_repaired = state->repairs;
     loss->for_ms = now_mono_ms() - feed->leaderless_ms;
     loss->is_lost = loss->for_ms >= ELECTION_MS;
 }
 
 bool quorum_loss_is_short(const struct quorum_loss *loss)
 {
-    return loss->voters > 1 && loss->reached < loss->needed;
+    return loss->voters > 0 && loss->reached < loss->needed;
 }
 
 static void write_missing(const struct feed *feed, char text[LINE_SIZE])
@@ -117,6 +119,35 @@ static bool write_ended(const struct feed *feed, char names[LINE_SIZE])
     return names[0] != '\0';
 }
 
+static const char *choose_advice(const struct feed *feed, const struct quorum_loss *loss)
+{
+    if (!feed->is_storage_ok)
+        return _("free some space on the disk of this controller's state directory, or repair it");
+    if (!quorum_loss_is_short(loss))
+        return _("an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
+                 "'journalctl -u ephor' on each controller");
+    if (feed->state->can_take_over && feed->state->takeover_risks_data)
+        return _("start ephord on the other machine, which may have newer data; only if that is "
+                 "lost, run 'ephorctl cluster takeover --accept-loss' here");
+    if (feed->state->can_take_over)
+        return _("start ephord on the other controller, or fix the network to it; if its "
+                 "machine is off, run 'ephorctl cluster takeover' here");
+    return _("start ephord on the missing controllers, or fix the network to them; only if they "
+             "are permanently lost, stop ephord here and run 'ephorctl cluster recover'");
+}
+
+static void advise(const struct feed *feed, const struct quorum_loss *loss, struct diagnosis *d)
+{
+    char names[LINE_SIZE];
+    if (quorum_loss_is_short(loss) && write_ended(feed, names))
+        text_format_words(d->next, sizeof(d->next),
+                          _("certificates have expired: on %s, run 'ephorctl cluster renew', "
+                            "then 'systemctl reload ephor'"),
+                          names);
+    else
+        text_copy(d->next, sizeof(d->next), choose_advice(feed, loss));
+}
+
 void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *loss,
                           struct diagnosis *diagnosis)
 {
@@ -124,6 +155,7 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
     *diagnosis = (struct diagnosis){.kind = loss->is_lost ? DIAGNOSIS_QUORUM : DIAGNOSIS_NONE};
     if (!loss->is_lost || engine_diagnose(feed, diagnosis))
         return;
+    advise(feed, loss, diagnosis);
     locale_weekday(since, now_wall_ms() - loss->for_ms);
     if (quorum_loss_is_short(loss)) {
         write_missing(feed, missing);
@@ -131,21 +163,6 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
             diagnosis->evidence, sizeof(diagnosis->evidence),
             _("since %s, %s reaches %u of %u controllers, but %u are needed; missing: %s"), since,
             feed->controller_name, loss->reached, loss->voters, loss->needed, missing);
-        if (write_ended(feed, missing))
-            text_format_words(diagnosis->next, sizeof(diagnosis->next),
-                              _("certificates have expired: on %s, run 'ephorctl cluster renew', "
-                                "then 'systemctl reload ephor'"),
-                              missing);
-        else if (feed->state->members->is_pair)
-            text_copy(diagnosis->next, sizeof(diagnosis->next),
-                      _("start ephord on the other controller, or fix the network to it; if its "
-                        "machine is off, run 'ephorctl cluster takeover' here"));
-        else
-            text_copy(
-                diagnosis->next, sizeof(diagnosis->next),
-                _("start ephord on the missing controllers, or fix the network to them; only if "
-                  "they "
-                  "are permanently lost, stop ephord here and run 'ephorctl cluster recover'"));
         return;
     }
     text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence),
@@ -153,9 +170,6 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
                       since, feed->controller_name,
                       feed->is_storage_ok ? "" : _("; its disk fails: "),
                       feed->is_storage_ok ? "" : feed->storage_text);
-    text_copy(diagnosis->next, sizeof(diagnosis->next),
-              _("an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
-                "'journalctl -u ephor' on each controller"));
 }
 
 int64_t quorum_loss_lease_end_ms(const struct vip *vip)

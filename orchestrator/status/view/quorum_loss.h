@@ -8,9 +8,10 @@
 #include "orchestrator/status/view/feed.h"
 
 struct quorum_loss {
-    bool is_lost;   /* no leader is known here, for longer than an election takes */
-    bool is_kept;   /* This controller of a pair extends all leases meanwhile. */
-    int64_t for_ms; /* since then */
+    bool is_lost;     /* no leader is known here, for longer than an election takes */
+    bool is_kept;     /* This controller of a pair extends all leases meanwhile. */
+    bool is_repaired; /* It also restores addresses and restarts services in place. */
+    int64_t for_ms;   /* since then */
     uint32_t voters, reached, needed; /* controllers that vote; reached: with this one */
 };
 

@@ -53,7 +53,7 @@ const char *view_vip_help(const struct view *view, int32_t i, char text[LINE_SIZ
     if (!view->loss.is_lost)
         return _("its lease has expired, because its holder is unreachable over SSH");
     return leaderless_vip(view, vip) == SIGHTING_DOWN
-               ? _("it fails its check, and without a leader it is not restored")
+               ? _("it fails its check, and without a leader it cannot move")
                : _("its lease has expired, because there is no leader");
 }
 
@@ -90,6 +90,12 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
         text_copy(text, ERR_TEXT_SIZE, _("the state is being read"));
     else if (feed->trouble[0] != '\0')
         text_copy(text, ERR_TEXT_SIZE, feed->trouble);
+    else if (core == NULL && feed->state != NULL && feed->state->members != NULL &&
+             feed->state->members->n_members == 0)
+        text_copy(
+            text, ERR_TEXT_SIZE,
+            _("no leader has reached this controller yet: check that the others run, and that "
+              "no firewall blocks the port of the cluster (7473 by default)"));
     else if (core == NULL)
         text_copy(text, ERR_TEXT_SIZE, _("there is no policy yet"));
     else if (!feed_is_fresh(feed)) /* the state may still name who led when it was heard last */
