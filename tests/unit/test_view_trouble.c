@@ -452,3 +452,19 @@ TEST(a_controller_that_waits_to_join_was_not_removed)
     play.feed.state->members->n_members = 3;
     feed_close(&play.feed);
 }
+
+TEST(without_a_leader_a_fresh_result_ends_an_old_problem)
+{
+    enum { STANDBY = 1 };
+    struct play play;
+    open_leaderless(&play);
+    play_opinion(&play, STANDBY, STATE_CRITICAL, "HTTP 502");
+    json_t *before = status_of(&play);
+    observe(&play, STANDBY, STATE_OK, 0);
+    json_t *after = status_of(&play);
+    ck_assert_uint_eq(json_array_size(json_object_get(after, "problems")) + 1,
+                      json_array_size(json_object_get(before, "problems")));
+    json_decref(before);
+    json_decref(after);
+    feed_close(&play.feed);
+}

@@ -4,6 +4,7 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 
@@ -16,7 +17,8 @@ static bool has_roles(const struct core *core, int32_t service)
 static bool has_data(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    return has_roles(core, service) || service_has_stop(s) || s->fencing == FENCING_REQUIRED;
+    return has_roles(core, service) || service_has_data(core, service) ||
+           s->fencing == FENCING_REQUIRED;
 }
 
 bool repair_is_stateless(const struct core *core, int32_t service)
@@ -53,6 +55,8 @@ static bool may_repair(const struct keeper *k, int32_t member)
     if ((s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
         !core_is_active(core, member) || s->is_stop_failed ||
         unconfirmed_stop_find(core, s) != NONE)
+        return false;
+    if (data_hold_applies(core, m->service))
         return false;
     return k->is_current || repair_is_stateless(core, m->service);
 }

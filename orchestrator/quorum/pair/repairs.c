@@ -219,7 +219,8 @@ bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome)
     if (outcome->order / ORDER_FIRST != 1)
         return false;
     text_sanitize(text, sizeof(text), outcome->text, strlen(outcome->text));
-    if (outcome->order == q->repairs.restart.order && (uint32_t)outcome->result < RESULT_COUNT)
+    if (outcome->order == q->repairs.restart.order &&
+        (uint32_t)outcome->result <= EPHOR__RESULT__RESULT_DECLINED)
         end_restart(q, result_name((enum order_result)outcome->result), text);
     return true;
 }

@@ -38,6 +38,16 @@ static bool is_share_of_standby(const struct core *core, const struct check *che
            !core_is_active(core, check->target) && partial_is_only_urgency(core, check);
 }
 
+/* Without a leader no verdict ends, and it may be from before the boot. */
+static bool is_refuted(const struct view *view, enum finding_kind kind, int32_t node, int32_t check)
+{
+    if (!view->loss.is_lost || kind == FINDING_SERVICE)
+        return false;
+    if (kind == FINDING_REACH)
+        return view_node_reach(view, node) == REACH_UP;
+    return check != NONE && view_check_state(view, check) == STATE_OK;
+}
+
 int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
                      struct object about, int32_t check)
 {
@@ -51,6 +61,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
         object_complete(view->core, &about);
     if (kind != FINDING_NOTE && kind != FINDING_REPAIRED && about.vip == NONE &&
         discovered_listing(view, about.node) == LISTING_GOING)
+        return NONE;
+    if (is_refuted(view, kind, about.node, check))
         return NONE;
     if (named != NULL && (!check_has_power(named) || named->is_urgent) &&
         state_is_worse((enum state)named->verdict, state))

@@ -121,6 +121,17 @@ int32_t view_lost_vip(const struct core *core, int32_t service)
     return NONE;
 }
 
+/* Has this controller seen all checks of a list pass since the leader was lost? */
+static bool have_recovered(const struct view *view, int32_t first)
+{
+    if (!view->loss.is_lost)
+        return false;
+    for (int32_t i = first; i != NONE; i = core_check(view->core, i)->next)
+        if (view_check_state(view, i) != STATE_OK)
+            return false;
+    return first != NONE;
+}
+
 enum state view_node_state(const struct view *view, int32_t i)
 {
     const struct node *node = core_node(view->core, i);
@@ -131,7 +142,7 @@ enum state view_node_state(const struct view *view, int32_t i)
             state = (enum state)check->verdict;
         c = check->next;
     }
-    if (state != STATE_OK)
+    if (state != STATE_OK && !have_recovered(view, node->checks))
         return state;
     if (view->loss.is_lost)
         return STATE_UNKNOWN;
@@ -143,6 +154,8 @@ enum state view_node_state(const struct view *view, int32_t i)
 enum state view_member_state(const struct view *view, int32_t i)
 {
     enum state state = state_of_member(view->core, i);
+    if (have_recovered(view, core_member(view->core, i)->checks))
+        return STATE_UNKNOWN;
     return view->loss.is_lost && state == STATE_OK ? STATE_UNKNOWN : state;
 }
 
