@@ -165,7 +165,8 @@ static void add_name(char ***names, size_t *count, char *name)
 void nodes_list_repairable(const struct actor *actor, Ephor__LeadHeard *heard)
 {
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-        if (node->phase != NODE_OPEN || node->outranked_term != 0 || node->frozen[0] != '\0')
+        if (node->phase != NODE_OPEN || node->outranked_term != 0 || node->is_leaving ||
+            node->frozen[0] != '\0')
             continue;
         add_name(&heard->obedient_nodes, &heard->n_obedient_nodes, node->name);
         FOR_EACH_ORDER (node, pending)

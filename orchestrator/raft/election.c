@@ -105,7 +105,7 @@ static bool awaits_only_its_disk(const struct raft *raft)
  * comes back without a higher term that would unseat a leader who works. */
 void election_tick(struct raft *raft, struct raft_update *update)
 {
-    if (raft->yields)
+    if (raft->yields || !membership_has_vote(raft))
         raft->leader = 0; /* It gives its leader up all the same. */
     if (!may_campaign(raft) || raft->yields || awaits_only_its_disk(raft)) {
         election_arm(raft);

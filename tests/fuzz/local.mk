@@ -26,6 +26,7 @@ FUZZ_TARGETS = \
 	fuzz_provider \
 	fuzz_records \
 	fuzz_relay \
+	fuzz_repairs \
 	fuzz_remote_check \
 	fuzz_replay \
 	fuzz_resident \
@@ -72,6 +73,7 @@ fuzz_plugin_SOURCES = tests/fuzz/fuzz_plugin.c $(FUZZ_MAIN)
 fuzz_position_SOURCES = tests/fuzz/fuzz_position.c $(FUZZ_MAIN)
 fuzz_provider_SOURCES = tests/fuzz/fuzz_provider.c $(FUZZ_MAIN)
 fuzz_records_SOURCES = tests/fuzz/fuzz_records.c $(FUZZ_MAIN)
+fuzz_repairs_SOURCES = tests/fuzz/fuzz_repairs.c $(FUZZ_MAIN)
 fuzz_relay_SOURCES = tests/fuzz/fuzz_relay.c $(FUZZ_MAIN)
 fuzz_remote_check_SOURCES = tests/fuzz/fuzz_remote_check.c $(FUZZ_MAIN)
 fuzz_replay_SOURCES = tests/fuzz/fuzz_replay.c $(FUZZ_MAIN)

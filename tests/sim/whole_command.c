@@ -172,7 +172,8 @@ static void carry_out(struct whole_command *command)
     } else {
         command->overlaps = done->end_cs > command->ready_cs;
         if (!command->is_repair)
-            *done = (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
+            *done =
+                (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
         whole->totals->commands++;
         whole_check_command(node, command->service, command->is_repair ? 0 : command->order,
                             command->verb, command->epoch);

@@ -407,6 +407,17 @@ TEST(closing_answers_those_that_wait)
 
 SUITE(.setup = set_up, .teardown = tear_down);
 
+TEST(a_learner_notices_that_its_leader_is_gone)
+{
+    grow_to(2);
+    ck_assert_uint_eq(await_leader()->id, 1);
+    change(2, 1);
+    propose(1);
+    run_until(all_agree);
+    stop(1);
+    ASSERT_EVENTUALLY(world.loop, engine_leader(world.nodes[2].engine) == 0);
+}
+
 /* In the second row the journal is that of another history. */
 TEST(a_start_without_a_leader_applies_the_log_up_to_its_journal, .rows = 2)
 {

@@ -141,6 +141,7 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
     }
     if (q->mesh == NULL)
         return;
+    takeover_feed(q, feed);
     feed_counts(q, feed);
     observers_feed(q->observers, feed);
     feed->certificate = new_certificate();

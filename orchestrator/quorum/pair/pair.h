@@ -137,6 +137,7 @@ bool takeover_may_have_rival(const struct quorum *q);
 /* Begins a generation in members that are about to be proposed, if their voters are new. */
 void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin origin);
 
+void takeover_feed(const struct quorum *q, Ephor__FeedState *feed); /* for the advice */
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);
 void takeover_work(struct quorum *q); /* at each beat, and after each probe */
 

@@ -16,9 +16,8 @@ static bool has_roles(const struct core *core, int32_t service)
 
 static bool has_data(const struct core *core, int32_t service)
 {
-    const struct service *s = core_service(core, service);
     return has_roles(core, service) || service_has_data(core, service) ||
-           s->fencing == FENCING_REQUIRED;
+           service_has_stop(core_service(core, service));
 }
 
 bool repair_is_stateless(const struct core *core, int32_t service)

@@ -141,6 +141,13 @@ bool takeover_may_be_stale(const struct quorum *q)
                             pair_extend_until_ms(q, q->fresh_ms) <= now_mono_ms());
 }
 
+void takeover_feed(const struct quorum *q, Ephor__FeedState *feed)
+{
+    feed->can_take_over = takeover_find_obstacle(q) == NULL;
+    feed->takeover_risks_data = feed->can_take_over && takeover_may_be_stale(q) &&
+                                takeover_has_data(quorum_newest(q)->core);
+}
+
 /* Raft refuses the first attempt if it has heard of a takeover that the log lacks. */
 static const char *take_over_by_hand(struct quorum *q, const Ephor__ClusterRequest *r,
                                      bool accepts_loss)
