@@ -77,7 +77,8 @@ static const struct absence {
     {"WWWWQgggggg", .result = BEACON_STAND_IN},
     {"Cgggggg", .result = BEACON_STAND_IN},
     {"gnnngggggg", .result = BEACON_TAKE_OVER},
-    {"gnnnngggggg", .result = BEACON_STAND_IN},
+    {"gnnnngggggg", .result = BEACON_WAIT},
+    {"gnnnnggggggg", .result = BEACON_STAND_IN},
     {"g----ggggg", .result = BEACON_WAIT},
     {"g----gggggg", .result = BEACON_STAND_IN},
     {"gggggg", BEACON_STAND_IN, .has_booted = true},
@@ -104,6 +105,16 @@ TEST(only_a_controller_without_a_gap_is_up_to_date, .rows = COUNT_OF(absences))
     pair_gateway_take_over(&quorum);
     ck_assert_int_eq(world.has_gone_alone, row->result != BEACON_WAIT);
     ck_assert_int_eq(quorum.pair.unrivalled_term != 0, row->result == BEACON_TAKE_OVER);
+}
+
+TEST(a_controller_that_receives_nothing_does_not_hold_the_other_one_back)
+{
+    run_beats("gnnnn");
+    ck_assert_int_eq(world.beacon[BEACON_SIZE - 1], BEACON_WAITING);
+    run_beats("n");
+    ck_assert_int_eq(world.beacon[BEACON_SIZE - 1], BEACON_UNABLE);
+    run_beats("gg");
+    ck_assert_int_eq(world.beacon[BEACON_SIZE - 1], BEACON_WAITING);
 }
 
 static const struct claim {

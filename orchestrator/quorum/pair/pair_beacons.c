@@ -66,6 +66,13 @@ int64_t pair_beacons_own_until_ms(const struct quorum *q)
     return beacon_owns_until_ms(&q->pair.beacons.view, x_of(q));
 }
 
+/* A machine that sends but does not receive can neither keep nor take over. */
+static bool has_lost_gateway(const struct quorum *q)
+{
+    return q->pair.problem[0] != '\0' &&
+           now_mono_ms() - q->pair.beacons.view.answered_ms > gateway_gap_max_ms(x_of(q));
+}
+
 static struct beacon own_beacon(const struct quorum *q)
 {
     struct engine_status status;
@@ -74,7 +81,7 @@ static struct beacon own_beacon(const struct quorum *q)
     engine_status(q->engine, &status);
     if (q->is_leading && !is_late(q, &status))
         own.rank = BEACON_QUORUM;
-    else if (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status))
+    else if (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status) || has_lost_gateway(q))
         own.rank = BEACON_UNABLE;
     else if (is_sole_voter(q))
         own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
