@@ -210,10 +210,17 @@ static struct raft_message *reply(struct raft *raft, struct raft_update *update,
     return answer;
 }
 
+/* Loyalty protects the leader, so it does not hold against its own next candidacy. After an outage,
+ * its old heartbeats may arrive just before that. */
+bool election_ignores(const struct raft *raft, const struct raft_message *m)
+{
+    return election_is_loyal(raft) && (m->from != raft->leader || m->term <= raft->term);
+}
+
 void election_on_prevote(struct raft *raft, struct raft_update *update,
                          const struct raft_message *m)
 {
-    if (election_is_loyal(raft))
+    if (election_ignores(raft, m))
         return;
     bool granted = m->term > raft->term && is_complete(raft, m);
     struct raft_message *answer = reply(raft, update, RAFT_PREVOTE_REPLY, m);

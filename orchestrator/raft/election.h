@@ -20,6 +20,7 @@ enum raft_result election_go_alone(struct raft *raft, struct raft_update *update
                                    const struct raft_membership *m, uint32_t size,
                                    bool may_be_stale);
 
+bool election_ignores(const struct raft *raft, const struct raft_message *m); /* a candidate */
 void election_on_prevote(struct raft *raft, struct raft_update *update,
                          const struct raft_message *m);
 void election_on_vote(struct raft *raft, struct raft_update *update, const struct raft_message *m);

@@ -137,7 +137,8 @@ static bool is_from_leader(const struct raft_message *m)
 static bool catch_up(struct raft *raft, struct raft_update *update, const struct raft_message *m)
 {
     bool is_question = m->type == RAFT_PREVOTE || (m->type == RAFT_PREVOTE_REPLY && m->granted);
-    if (m->type == RAFT_VOTE && m->term >= raft->term && !m->is_transfer && election_is_loyal(raft))
+    if (m->type == RAFT_VOTE && m->term >= raft->term && !m->is_transfer &&
+        election_ignores(raft, m))
         return false;
     if (is_from_leader(m) && m->term == raft->received_term) /* a new leader was not late */
         election_note_gap(raft, raft->now_ms - raft->received_ms);

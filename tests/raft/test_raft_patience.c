@@ -135,3 +135,16 @@ TEST(test_a_late_link_and_a_higher_term_of_a_yielding_server_cost_no_timeout)
     ck_assert_uint_eq(cluster_leader(c), 1);
     cluster_free(c);
 }
+
+TEST(test_old_heartbeats_do_not_delay_the_election_of_their_sender)
+{
+    struct cluster *c = after_outage(2, 0);
+    const struct raft_message old = {
+        .type = RAFT_APPEND, .from = 1, .to = 2, .term = cluster_term(c, 1)};
+    cluster_step(c, 2, (struct raft_event){.type = RAFT_RECEIVE, .message = &old});
+    ck_assert_int_eq(cluster_role(c, 2), RAFT_FOLLOWER);
+    cluster_step(c, 1, (struct raft_event){.type = RAFT_CONNECTED, .peer = 2});
+    cluster_settle(c);
+    ck_assert_uint_eq(cluster_leader(c), 1);
+    cluster_free(c);
+}
