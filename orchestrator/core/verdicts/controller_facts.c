@@ -63,6 +63,23 @@ static void forget_reports(struct core *core, uint32_t seat)
         forget_reach(core, seat);
 }
 
+static void report_lost_vote(const struct core *core, const struct controller_state *c,
+                             const struct fact *f, struct effects *effects)
+{
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        voters += f->controller_list.seats[i].votes;
+    if (core->rules >= RULES_ALONE && c->is_stopping)
+        journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name,
+                    "stops, and has no vote until it is back");
+    else if (core->rules >= RULES_ALONE && voters == 2)
+        journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
+                    "has no vote until it is back: the other two are a pair");
+    else if (core->rules >= RULES_PAIR)
+        journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
+                    "has no vote until it is back: %s has taken over", core->leader_name);
+}
+
 void controllers_apply(struct core *core, const struct fact *f, struct effects *effects)
 {
     core->is_controller_list_known = core->is_stale = true;
@@ -85,12 +102,8 @@ void controllers_apply(struct core *core, const struct fact *f, struct effects *
         if (!seat->is_taken)
             continue;
         text_copy(c->name, sizeof(c->name), seat->name);
-        if (c->votes && !seat->votes && c->is_stopping && core->rules >= RULES_ALONE)
-            journal_add(effects, SEVERITY_INFO, EVENT_CONTROLLER, c->name,
-                        "stops, and has no vote until it is back");
-        else if (c->votes && !seat->votes && core->rules >= RULES_PAIR)
-            journal_add(effects, SEVERITY_WARNING, EVENT_CONTROLLER, c->name,
-                        "has no vote until it is back: %s has taken over", core->leader_name);
+        if (c->votes && !seat->votes)
+            report_lost_vote(core, c, f, effects);
         c->looks = seat->looks;
         c->votes = seat->votes;
         if (is_new)
