@@ -3,7 +3,6 @@ import json
 import os
 import subprocess
 import threading
-from typing import Any
 
 from gate import write
 from lab import VIP, LocalConnection, Tool, ask, claim, claim_released, wait_for
@@ -66,7 +65,7 @@ class Power(threading.Thread):
             raise self.error
 
 
-def start_on(controller: Any, n: int) -> None:
+def start_on(controller, n):
     """With the boot id of node n, as on one machine."""
     lab = controller.lab
     write(lab, n, "ephord", f"""#!/bin/sh
