@@ -222,6 +222,7 @@ check_PROGRAMS += $(FAST_UNITS) $(OTHER_UNITS) test_contract_disk test_machine_s
 EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
 FAST_TESTS += tests/leases/test_script_guards.sh
+FAST_TESTS += tests/recovery/test_handover.sh
 FAST_TESTS += tests/databases/test_may_discard.sh
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale

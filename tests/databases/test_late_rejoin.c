@@ -55,3 +55,14 @@ TEST(test_a_primary_that_loses_data_supersedes_an_open_rejoin)
     report("standby 100", "primary 50", "standby 100");
     ck_assert(is_superseded());
 }
+
+TEST(test_a_member_whose_machine_shuts_down_rejoins_after_the_boot)
+{
+    begin(0, "primary 100", "standby 100", "standby 100");
+    switch_over("n1", "n2");
+    core_node(b.core, 0)->leaving_ms = b.core->at_ms;
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    ck_assert_uint_eq(bench_order(&b, ORDER_REJOIN, "n1"), 0);
+    bench_reach(&b, "n1", true);
+    ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n1"), 0);
+}

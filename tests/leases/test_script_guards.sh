@@ -97,4 +97,9 @@ expect order "$good repair" idle "a newer order" "order.web=43 0 700"
 expect order "$good repair" idle outranked epoch=701
 expect order "$good" idle frozen freeze=work
 
+ln -s /bin/echo "$work/systemctl"
+stop_unit() { printf '%s\n' "$1" "$work/systemctl" stop | sh "$work/order"; }
+expect stop_unit "$good" idle "| stop"
+expect stop_unit "$good" idle "| --job-mode=ignore-dependencies stop" leaving=yes
+
 end_test

@@ -383,6 +383,7 @@ def reboot(op, machine=None):
         op.judge.expect_handover(machine)
         machine.attempt("touch", "/run/seen")
         wait_for(f"{machine.name} has shut down", lambda: machine.boots > boots or not machine.is_on(), 150)
+    claim("Stopping timed out" not in machine.log(), f"a process has held up the shutdown of {machine.name}")
 
 
 def roll_by_hand(op):

@@ -25,7 +25,7 @@ static bool has_primary(const struct core *core, const struct service *s)
 
 /* The first try belongs to the move, also if that was a drain or was requested during a pause:
  * synchronous replication needs its standbys. A rejoin starts and stops the server, so it must not
- * run next to the command of a roll, which waits for it afterwards. */
+ * run next to the command of a roll, which waits for it afterwards, or during a shutdown. */
 static bool is_allowed(const struct core *core, const struct replication *r, int32_t member)
 {
     const struct member *m = core_member(core, member);
@@ -38,10 +38,9 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
         decide_is_held(core, m->node, m->service, NULL, &d))
         return false;
-    if (node->roll == NODE_ROLL_COMMAND)
+    if (node->roll == NODE_ROLL_COMMAND || shutdown_has_begun(node))
         return false;
-    bool is_left_alone =
-        (node->in_maintenance && node->roll != NODE_ROLL_WAITS) || shutdown_has_begun(node);
+    bool is_left_alone = node->in_maintenance && node->roll != NODE_ROLL_WAITS;
     return is_of_move || (!is_left_alone && decide_is_allowed(core, m->service, NULL, &d));
 }
 
