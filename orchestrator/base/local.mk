@@ -9,6 +9,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/dns_name.c orchestrator/base/dns_name.h \
 	orchestrator/base/err.c orchestrator/base/err.h \
 	orchestrator/base/escapes.c orchestrator/base/escapes.h \
+	orchestrator/base/durable_file.c orchestrator/base/durable_file.h \
 	orchestrator/base/file.c orchestrator/base/file.h \
 	orchestrator/base/grid.c orchestrator/base/grid.h \
 	orchestrator/base/jsonw.c orchestrator/base/jsonw.h \

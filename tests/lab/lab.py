@@ -326,7 +326,7 @@ class Lab:
 
     def all_ok(self):
         status = self.try_status()
-        return bool(status and status["services"] and
+        return bool(status and status["cluster"].get("leader") and status["services"] and
                     all(m["state"] == "ok" for m in status["services"][0]["members"]) and
                     all(n["reachable"] for n in status["nodes"]))
 

@@ -1,17 +1,14 @@
 #include "orchestrator/quorum/members/saved_controllers.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/durable_file.h"
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { CONTACTS_MAX_BYTES = 64 * 1024 }; /* of a dozen controllers, each with less than 1 KiB */
 
@@ -49,31 +46,19 @@ Ephor__Membership *saved_controllers_load(const char *state_dir, uint64_t cluste
     return members;
 }
 
-/* A new file, on the disk before it takes the old one's place. */
-static bool write_file(const char *path, const char *fresh, const uint8_t *bytes, size_t size)
-{
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0)
-        return false;
-    bool ok = write(fd, bytes, size) == (ssize_t)size && fsync(fd) == 0;
-    close(fd);
-    return ok && rename(fresh, path) == 0;
-}
-
 void saved_controllers_save(const char *state_dir, const Ephor__Membership *members)
 {
-    char path[PATH_MAX], fresh[PATH_MAX];
     size_t size = ephor__membership__get_packed_size(members);
-    if (size > CONTACTS_MAX_BYTES || !path_of(path, state_dir, "controllers") ||
-        !path_of(fresh, state_dir, "controllers.new"))
+    if (size > CONTACTS_MAX_BYTES)
         return;
     uint8_t *bytes = malloc(size + 1);
     PRE(bytes != NULL);
     ephor__membership__pack(members, bytes);
-    if (!write_file(path, fresh, bytes, size))
+    int error = durable_file_replace(state_dir, "controllers", bytes, size);
+    if (error != 0)
         log_warning("contacts",
-                    "write %s: %s; after a restart the controllers of the cluster "
+                    "write %s/controllers: %s; after a restart the controllers of the cluster "
                     "directory are tried",
-                    path, strerror(errno));
+                    state_dir, strerror(error));
     free(bytes);
 }

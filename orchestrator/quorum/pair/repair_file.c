@@ -1,22 +1,18 @@
 #include "orchestrator/quorum/pair/repair_file.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/durable_file.h"
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/loop/worker.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define NAME "repairs"
-#define NEW_NAME "repairs.new"
 
 struct repair_file {
     struct worker *worker;
@@ -28,26 +24,12 @@ struct repair_file {
     int error, logged_error; /* errno */
 };
 
-static bool replace(int dir, const ProtobufCBinaryData *bytes)
-{
-    if (bytes->len == 0)
-        return unlinkat(dir, NAME, 0) == 0 || errno == ENOENT;
-    int fd = openat(dir, NEW_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0)
-        return false;
-    errno = ENOSPC; /* A short write sets none. */
-    bool is_written = write(fd, bytes->data, bytes->len) == (ssize_t)bytes->len && fsync(fd) == 0;
-    close(fd);
-    return is_written && renameat(dir, NEW_NAME, dir, NAME) == 0;
-}
-
 static void write_file(void *data)
 {
     struct repair_file *file = data;
-    int dir = open(file->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    file->error = dir >= 0 && replace(dir, &file->bytes) && fsync(dir) == 0 ? 0 : errno;
-    if (dir >= 0)
-        close(dir);
+    file->error = file->bytes.len == 0
+                      ? durable_file_remove(file->dir, NAME)
+                      : durable_file_replace(file->dir, NAME, file->bytes.data, file->bytes.len);
 }
 
 static void on_written(void *data)

@@ -232,7 +232,8 @@ static void note_contact(struct quorum *q)
     struct repairs *r = &q->repairs;
     struct engine_status status;
     engine_status(q->engine, &status);
-    if (!q->pair.fence.has_met || has_stalled(q) || (q->pair.is_leaderless && !may_extend(q)))
+    if (!q->pair.fence.has_met || has_stalled(q) ||
+        (q->pair.is_leaderless && takeover_may_be_stale(q)))
         r->is_current = false;
     else if (status.proven_ms != 0 && now_mono_ms() - status.proven_ms < q->fresh_ms &&
              q->machine.term == status.term)
