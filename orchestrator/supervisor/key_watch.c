@@ -3,23 +3,12 @@
 #include "orchestrator/supervisor/supervisor.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/supervisor/file_stamp.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
-#include <sys/stat.h>
-#include <xxhash.h>
 
 enum { RETRY_MS = 10000 }; /* as after any refused login: see actor/node.c */
-
-uint64_t key_watch_stamp_file(uint64_t stamp, const char *path)
-{
-    struct stat file;
-    if (stat(path, &file) != 0)
-        return stamp + 1;
-    const int64_t facts[] = {(int64_t)file.st_ino, file.st_size, file.st_ctim.tv_sec,
-                             file.st_ctim.tv_nsec};
-    return XXH3_64bits_withSeed(facts, sizeof(facts), stamp);
-}
 
 static uint64_t stamp_of(const struct conf_local *local)
 {
@@ -28,9 +17,9 @@ static uint64_t stamp_of(const struct conf_local *local)
         const struct conf_ssh *ssh = &local->ssh[i];
         /* Hundreds of nodes may have the same files, from a template. */
         if (i == 0 || strcmp(ssh->key_path, ssh[-1].key_path) != 0)
-            stamp = key_watch_stamp_file(stamp, ssh->key_path);
+            stamp = file_stamp_add(stamp, ssh->key_path);
         if (i == 0 || strcmp(ssh->known_hosts_path, ssh[-1].known_hosts_path) != 0)
-            stamp = key_watch_stamp_file(stamp, ssh->known_hosts_path);
+            stamp = file_stamp_add(stamp, ssh->known_hosts_path);
     }
     return stamp;
 }

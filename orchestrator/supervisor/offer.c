@@ -7,6 +7,7 @@
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/supervisor/file_access.h"
+#include "orchestrator/supervisor/file_stamp.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -79,7 +80,7 @@ void offer_compare(struct supervisor *s)
     int64_t begin_ms = now_mono_ms();
     if (s->compare_ms == 0) /* it was read just now */
         s->compare_ms = begin_ms + COMPARE_MS;
-    uint64_t stamp = key_watch_stamp_file(0, s->conf_path);
+    uint64_t stamp = file_stamp_add(0, s->conf_path);
     if (s->file_stamp != 0 && stamp != s->file_stamp && s->compare_ms > begin_ms + COMPARE_SOON_MS)
         s->compare_ms = begin_ms + COMPARE_SOON_MS;
     s->file_stamp = stamp;

@@ -155,7 +155,6 @@ void children_close(struct supervisor *supervisor);
 
 /* key_watch.c */
 void key_watch_reset(struct supervisor *supervisor); /* the actor is about to get the SSH files */
-uint64_t key_watch_stamp_file(uint64_t stamp, const char *path); /* It changes with the file. */
 void key_watch_compare(struct supervisor *supervisor);
 
 /* logins.c; `fresh` NULL: only the SSH files have changed. `then` may be called at once. */
