@@ -118,4 +118,13 @@ TEST(the_file_is_compared_upon_a_new_policy_and_soon_after)
     ck_assert(!compares_after(10000));
 }
 
+TEST(a_copied_file_is_compared_within_seconds)
+{
+    const char *text = "name = \"copied\";\n";
+    edit("name = \"t\";\n");
+    s.conf_path = conf_test_write(&t, "edited.conf", text, strlen(text), 0600);
+    ck_assert(!compares_after(1000));
+    ck_assert(compares_after(5000));
+}
+
 SUITE(.setup = set_up, .teardown = tear_down);

@@ -136,7 +136,10 @@ const char *takeover_find_obstacle(const struct quorum *q)
  */
 bool takeover_may_be_stale(const struct quorum *q)
 {
-    return has_rules(q) && (!q->pair.fence.has_met ||
+    bool had_gap =
+        pair_beacons_are_used(q) &&
+        gateway_extend_until_ms(&q->pair.beacons.view.gateway, q->fresh_ms) <= now_mono_ms();
+    return has_rules(q) && (!q->pair.fence.has_met || had_gap ||
                             !roster_is_pair_for(engine_members(q->engine), q->controller) ||
                             pair_extend_until_ms(q, q->fresh_ms) <= now_mono_ms());
 }
