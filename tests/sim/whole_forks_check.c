@@ -1,7 +1,7 @@
 /* The invariants of the scenario "forks".
  *
  *   ONE-HOLDER        Two machines answer for an address only while they cannot hear each other,
- *                     and for a second afterwards. Without beacons, only a split link allows it.
+ *                     and for a second afterwards. It counts from when both controllers run.
  *   ONE-PRIMARY       A primary that takes clients has all acknowledged writes, except those that a
  *                     promotion has given up, or that a person has put at stake by --accept-loss.
  *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made after
@@ -132,17 +132,35 @@ void whole_forks_check_promoted(const struct whole_node *node)
 
 /* ---- addresses */
 
+/* Without beacons, the controllers only hear each other through their port. Then just a split link
+ * or a person can cause two histories. */
+static bool are_apart(const struct whole *whole)
+{
+    bool is_unplugged = whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
+    if (whole->link.is_split || whole->forks->tie_breaker == FORKS_BEACONS)
+        return whole->link.is_split || is_unplugged;
+    return whole->world->cut[1][2] && whole_members_is_alone(&whole->controllers[1]) && whole_members_is_alone(&whole->controllers[2]);
+}
+
+/* No controller is left there that could end a lease early. */
+static bool is_unattended(const struct whole_controller *c)
+{
+    return (c->server->state == SIM_CRASHED && !c->is_restarting) || c->host->is_hung;
+}
+
 void whole_forks_check_now(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
-    const struct whole_node *nodes = whole->nodes;
-    bool is_unplugged = nodes[0].is_unplugged || nodes[1].is_unplugged;
-    if (whole->link.is_split || (is_unplugged && (forks->tie_breaker == FORKS_BEACONS)))
+    if (are_apart(whole))
         forks->apart_us = whole->world->now_us;
-    for (int32_t v = 0; v < whole->profile.vips; v++)
-        if (whole->world->now_us > forks->apart_us + YIELDS_US && whole_node_holds(&nodes[0], v) &&
-            whole_node_holds(&nodes[1], v))
+    for (int32_t v = 0; v < whole->profile.vips; v++) {
+        if (!whole_node_holds(&whole->nodes[0], v) || !whole_node_holds(&whole->nodes[1], v))
+            continue;
+        if (whole->world->now_us > forks->apart_us + YIELDS_US)
             sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
+        if (is_unattended(&whole->controllers[1]) || is_unattended(&whole->controllers[2]))
+            forks->apart_us = whole->world->now_us;
+    }
 }
 
 static bool serves_web(const struct whole_node *node)
