@@ -8,6 +8,7 @@
 #include "tests/sim/whole_pair.h"
 
 enum { STEPS_MAX = 8, SETTLED_MS = 10500, DECLARED_MS = 3000, RECONCILED_MS = 2000 };
+enum { CLOCK_OFF_MS = 60000 };
 
 enum fault {
     POWER,
@@ -18,6 +19,7 @@ enum fault {
     DISK,
     GAP,
     WEB,
+    ADDRESS,
     /* These concern both machines. */
     GATEWAY,
     FILTER,
@@ -26,9 +28,9 @@ enum fault {
     FAULTS
 };
 
-static const char *const fault_names[FAULTS] = {"power",   "cable",  "hang", "kill",
-                                                "stop",    "disk",   "gap",  "web",
-                                                "gateway", "filter", "port", "split"};
+static const char *const fault_names[FAULTS] = {"power",  "cable", "hang", "kill",    "stop",
+                                                "disk",   "gap",   "web",  "address", "gateway",
+                                                "filter", "port",  "split"};
 
 static bool happens(struct whole *whole, uint32_t percent)
 {
@@ -104,6 +106,8 @@ static void strike(struct whole_controller *c, enum fault fault)
         whole_controller_stop(c, WHOLE_NEVER_US);
     else if (fault == DISK)
         c->server->disk.is_failing = true;
+    else if (fault == ADDRESS && whole_node_holds(node, FORKS_WEB))
+        whole_node_drop(node, FORKS_WEB, "by hand");
     else
         set_network(c, fault, true);
     if (fault == WEB || (fault == DISK && happens(c->whole, 50))) {
@@ -235,20 +239,25 @@ static void open_history(struct whole *whole)
     }
 }
 
+static bool has_network_fault(const struct whole_controller *c)
+{
+    return c->whole->world->cut[1][2] || c->whole->link.is_gateway_cut[c->id];
+}
+
 static void step(struct whole *whole)
 {
     struct whole_controller *c = either(whole);
-    int64_t kind = between(whole, 0, 19);
-    if (kind < 9)
-        strike(c, kind == 0 ? POWER : (enum fault)between(whole, 0, FAULTS - 1));
-    else if (kind < 14)
+    bool is_off = c->server->state != SIM_RUNNING;
+    if ((is_off || c->host->services[FORKS_WEB] != WHOLE_RUNS) && happens(whole, is_off ? 70 : 30))
         repair_machine(c);
-    else if (kind < 17)
+    else if (has_network_fault(c) && happens(whole, 30))
         repair_network(c);
-    else if (other_of(c)->host->is_down && kind < 19)
+    else if (!is_off && other_of(c)->host->is_down && happens(whole, 30))
         declare_off(c);
-    else
+    else if (!is_off && happens(whole, 15))
         change_something(c);
+    else
+        strike(c, happens(whole, 10) ? POWER : (enum fault)between(whole, 0, FAULTS - 1));
     run_a_while(whole);
 }
 
@@ -305,6 +314,7 @@ void whole_forks_run(struct whole *whole)
         sim_broken(whole->world, "CONTRACT", "this scenario needs --servers 2");
         return;
     }
+    either(whole)->set_ms = between(whole, -CLOCK_OFF_MS, CLOCK_OFF_MS);
     run_for(whole, 1500);
     set_tie_breaker(whole);
     whole_get_well(whole);

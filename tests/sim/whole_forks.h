@@ -25,8 +25,9 @@ struct whole_forks {
     bool was_split;
 
     bool has_chosen;                  /* A person has chosen between the copies. */
-    int64_t apart_us;                 /* when the machines last could not hear each other */
+    int64_t apart_us[2];              /* when two holders of each address were last allowed */
     int64_t unfit_us[FORKS_MACHINES]; /* when it last had a fault, or lacked the gateway */
+    uint32_t lives;                   /* of both machines, which fence devices change, too */
     int64_t served_us;                /* when s2 last served */
 };
 

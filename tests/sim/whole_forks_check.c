@@ -9,6 +9,7 @@
  * request is in the last history, or in a report. ACTS-IF-POSSIBLE  With beacons, s2 serves if a
  * sound machine has had the gateway for 10 s. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "tests/sim/whole_forks.h"
 
 #include <string.h>
@@ -98,7 +99,8 @@ void whole_forks_check_write(const struct whole_node *node, struct whole_write *
 {
     struct whole *whole = node->whole;
     struct whole_database *db = whole->database;
-    write->takeovers = takeovers_for(node);
+    /* What is written during a power-off is at stake in any failover. */
+    write->takeovers = whole->world->now_us <= node->doomed_us ? 0 : takeovers_for(node);
     write->is_contested = whole->forks->accepts_loss[node->index];
     for (uint32_t i = 0; i < db->write_count; i++) {
         if (!lacks(node, i))
@@ -132,14 +134,17 @@ void whole_forks_check_promoted(const struct whole_node *node)
 
 /* ---- addresses */
 
-/* Without beacons, the controllers only hear each other through their port. Then just a split link
- * or a person can cause two histories. */
-static bool are_apart(const struct whole *whole)
+/* Without beacons, the controllers only hear each other through their port. Then both must have
+ * gone on alone, except that without a gateway a keeper restores the web address after a boot. */
+static bool are_apart(const struct whole *whole, int32_t vip)
 {
-    bool is_unplugged = whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
-    if (whole->link.is_split || whole->forks->tie_breaker == FORKS_BEACONS)
-        return whole->link.is_split || is_unplugged;
-    return whole->world->cut[1][2] && whole_members_is_alone(&whole->controllers[1]) && whole_members_is_alone(&whole->controllers[2]);
+    enum forks_tie_breaker kind = whole->forks->tie_breaker;
+    if (whole->link.is_split || kind == FORKS_BEACONS)
+        return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
+    int needed = vip == FORKS_WEB && kind != FORKS_STRICT ? 1 : 2;
+    return whole->world->cut[1][2] && whole_members_is_alone(&whole->controllers[1]) +
+                                              whole_members_is_alone(&whole->controllers[2]) >=
+                                          needed;
 }
 
 /* No controller is left there that could end a lease early. */
@@ -151,15 +156,15 @@ static bool is_unattended(const struct whole_controller *c)
 void whole_forks_check_now(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
-    if (are_apart(whole))
-        forks->apart_us = whole->world->now_us;
     for (int32_t v = 0; v < whole->profile.vips; v++) {
+        if (are_apart(whole, v))
+            forks->apart_us[v] = whole->world->now_us;
         if (!whole_node_holds(&whole->nodes[0], v) || !whole_node_holds(&whole->nodes[1], v))
             continue;
-        if (whole->world->now_us > forks->apart_us + YIELDS_US)
+        if (whole->world->now_us > forks->apart_us[v] + YIELDS_US)
             sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
         if (is_unattended(&whole->controllers[1]) || is_unattended(&whole->controllers[2]))
-            forks->apart_us = whole->world->now_us;
+            forks->apart_us[v] = whole->world->now_us;
     }
 }
 
@@ -182,6 +187,9 @@ static void check_served(struct whole *whole)
     int64_t now_us = whole->world->now_us;
     if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
         forks->served_us = now_us;
+    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life)
+        forks->event_us = now_us;
+    forks->lives = whole->nodes[0].life + whole->nodes[1].life;
     bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
         if (!is_fit(&whole->controllers[n + 1]))
@@ -195,7 +203,9 @@ static void check_served(struct whole *whole)
 
 static bool is_reunited(struct whole *whole)
 {
-    return whole_pair_is_formed(whole) && whole_leader(whole) != NULL && !whole->link.is_split;
+    return whole_pair_is_formed(whole) && whole_leader(whole) != NULL && !whole->link.is_split &&
+           whole_machine_of(whole_leader(whole))->core->parting.partner == 0 &&
+           !data_hold_applies(whole_machine_of(whole_leader(whole))->core, FORKS_DATABASE);
 }
 
 static void on_look(struct whole_call *call)
