@@ -15,7 +15,7 @@
 #define WHOLE_NODE_FORGETS_ORDERS 0
 #endif
 
-enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000, OTHER_LOG_EPOCHS = 500 };
+enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000 };
 
 struct whole_command {
     struct whole_node *node;
@@ -148,7 +148,7 @@ static void carry_out(struct whole_command *command)
     struct whole *whole = node->whole;
     struct whole_done *done = &node->done[command->service];
     int64_t *busy_us = &node->busy_us[command->service];
-    uint64_t last = command->epoch < done->epoch + OTHER_LOG_EPOCHS ? done->order : 0;
+    uint64_t last = command->epoch < done->epoch + WHOLE_FORGETS_EPOCHS ? done->order : 0;
     char text[64], boot[16];
     whole_node_boot_id(node, boot);
     if (*busy_us > whole->world->now_us) {
