@@ -121,7 +121,7 @@ def join_gaps(gaps: Sequence[Span]) -> list[Span]:
 def judge_sequence(row: Situation, ephor: Score, keepalived: Score) -> list[str]:
     misses = ["two holders"] * (ephor.two_holders_s > YIELD_MAX_S)
     for begin, end in join_gaps(ephor.gaps):
-        for excused, until in sorted(map(tuple, (*keepalived.gaps, *row.gateway_gaps))):
+        for excused, until in sorted((*keepalived.gaps, *row.gateway_gaps), key=lambda gap: gap[0]):
             if excused < begin + DOWN_MAX_S:
                 begin = max(begin, until)
         if begin + DOWN_MAX_S < end:
