@@ -146,6 +146,17 @@ static void watch_socket(struct ssh *ssh)
     watch_set(ssh->watch, wants_write ? WATCH_READ | WATCH_WRITE : WATCH_READ);
 }
 
+/* sshd uses Nagle's algorithm until a command runs, so a delayed ACK adds 40 ms to a login. */
+static void acknowledge_early(struct ssh *ssh)
+{
+    enum { LOGIN_TURNS = 16 };
+    const int on = 1;
+    if (ssh->early_acks == LOGIN_TURNS)
+        return;
+    ssh->early_acks++;
+    setsockopt(ssh->fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof(on));
+}
+
 static void pump(void *data)
 {
     struct ssh *ssh = data;
@@ -165,6 +176,7 @@ static void pump(void *data)
         ssh->is_free_wanted = false;
         ssh_free(ssh);
     } else if (ssh->phase != SSH_CLOSED) {
+        acknowledge_early(ssh);
         watch_socket(ssh);
     }
 }

@@ -49,6 +49,7 @@ struct ssh {
     char host[256], user[64];
     uint16_t port;
     bool was_unanswered;
+    int early_acks; /* See acknowledge_early. */
     void *key;
     size_t key_size;
     char *known_hosts;
