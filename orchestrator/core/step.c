@@ -215,7 +215,7 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
         return;
     }
     if (data_choice_answers(core, i, f, effects) ||
-        data_choice_refuses(core, dependency_head(core, i), effects))
+        data_hold_refuses(core, dependency_head(core, i), effects))
         return;
     i = dependency_head(core, i); /* those that belong together move as one */
     struct service *s = core_service(core, i);
@@ -276,7 +276,7 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
     case VERB_RESUME_OBJECT:
         pause_set_object(core, f, effects);
         if (f->request.verb == VERB_RESUME_OBJECT && f->request.accepts_loss)
-            replication_accept_loss(core, f, effects);
+            data_choice_accept_loss(core, f, effects);
         break;
     case VERB_MAINTENANCE_ON:
     case VERB_MAINTENANCE_OFF:

@@ -1,5 +1,6 @@
 #include "orchestrator/machine/controller_hosts.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/machine/fact_message.h"
 
 #include <string.h>
@@ -43,4 +44,16 @@ void controller_hosts_locate(struct core *copy, const Ephor__RollCluster *hosts)
             if (strcmp(copy->controllers[seat].name, hosts->controllers[i]->name) == 0)
                 copy->controllers[seat].node =
                     controller_hosts_find(copy, hosts->controllers[i]) + 1;
+}
+
+/* A boot id is not evidence enough here, because containers share that of their host. */
+int32_t controller_hosts_find_member(const struct core *core, const Ephor__ClusterMember *member)
+{
+    Ephor__RollController controller = EPHOR__ROLL_CONTROLLER__INIT;
+    char host[TEXT_SIZE];
+    uint16_t port;
+    controller.name = member->name;
+    if (text_split_port(member->address, host, sizeof(host), &port))
+        controller.host = host;
+    return controller_hosts_find(core, &controller);
 }

@@ -14,6 +14,7 @@ enum host_match controller_hosts_match(const Ephor__RollController *controller,
 
 /* Returns the node that matches best, or NONE if none does or several have its boot id. */
 int32_t controller_hosts_find(const struct core *core, const Ephor__RollController *controller);
+int32_t controller_hosts_find_member(const struct core *core, const Ephor__ClusterMember *member);
 
 /* Prepares a copy of the state for controllers_node. `hosts` may be NULL. */
 void controller_hosts_locate(struct core *copy, const Ephor__RollCluster *hosts);

@@ -31,7 +31,7 @@ struct controller {
     struct beacon unread;      /* controller 0: there is none */
     uint32_t weight;
     int64_t phase_ms, lease_ms, wait_ms;
-    bool is_sole;
+    bool is_sole, was_unanswered;
 };
 
 struct world {
@@ -83,7 +83,11 @@ static struct beacon beacon_of(int i)
 {
     const struct controller *c = &world.controllers[i];
     enum beacon_rank rank = owns(i) ? BEACON_OWNER : BEACON_CLAIMANT;
-    return (struct beacon){1, (uint32_t)i + 1, c->weight, c->is_sole ? rank : BEACON_WAITING};
+    bool is_deaf =
+        c->was_unanswered && world.now_ms - c->view.answered_ms > gateway_gap_max_ms(X_MS);
+    if (!c->is_sole)
+        rank = is_deaf ? BEACON_UNABLE : BEACON_WAITING;
+    return (struct beacon){1, (uint32_t)i + 1, c->weight, rank};
 }
 
 static void receive(int i)
@@ -94,8 +98,10 @@ static void receive(int i)
         beacon_note_received(&c->view, &own, &c->unread, world.now_ms, X_MS);
     c->unread.controller = 0;
     c->probe.ended_ms = world.now_ms;
-    if (c->probe.asked_ms != 0)
-        beacon_note_probe(&c->view, &c->probe, X_MS);
+    if (c->probe.asked_ms == 0)
+        return;
+    beacon_note_probe(&c->view, &c->probe, X_MS);
+    c->was_unanswered = !c->probe.gateway_answers;
     c->probe.asked_ms = 0;
 }
 

@@ -157,7 +157,7 @@ TEST(a_sole_voter_acts_only_as_the_owner_of_the_link, .rows = COUNT_OF(claims))
 
 TEST(a_network_that_drops_beacons_is_reported, .rows = 2)
 {
-    for (int test = 0; test < 5; test++) {
+    for (int test = 0; test < 6; test++) {
         world.now_ms += PROBE_TEST_MS;
         world.status.proven_ms = world.now_ms + 100;
         run_beats(_i == 0 ? "g" : "W");

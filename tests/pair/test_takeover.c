@@ -180,7 +180,7 @@ TEST(a_takeover_by_the_gateway_needs_an_unbroken_silence, .rows = COUNT_OF(probi
     world.status.heard_ms = row->heard_ms;
     world.members.is_pair = !row->is_no_pair;
     world.is_storage_broken = row->is_storage_broken;
-    takeover_work(&quorum);
+    pair_gateway_take_over(&quorum);
     ck_assert_int_eq(world.has_gone_alone, row->takes_over);
     ck_assert_uint_eq(quorum.pair.unrivalled_term, row->takes_over ? TERM : 0);
 }

@@ -45,7 +45,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair_gateway.c \
 	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c orchestrator/consensus/lineage.c \
 	orchestrator/quorum/pair/takeover.c orchestrator/quorum/members/cluster.c orchestrator/consensus/roster.c \
-	orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/pair_beacons.c \
+	orchestrator/quorum/pair/gateway_probes.c orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/pair_beacons.c \
 	orchestrator/checker/link_probe.c orchestrator/sys/net/neighbour_packet.c \
 	orchestrator/quorum/pair/pair_fence.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/members/presence.c orchestrator/quorum/proposals.c \

@@ -258,7 +258,7 @@ void restart_request(struct core *core, const struct fact *f, struct effects *ef
 {
     char name[ID_SIZE];
     int32_t member = find_requested(core, f, effects);
-    if (member == NONE || data_choice_refuses(core, core_member(core, member)->service, effects))
+    if (member == NONE || data_hold_refuses(core, core_member(core, member)->service, effects))
         return;
     const char *obstacle = find_obstacle(core, member);
     journal_member(core, member, name);

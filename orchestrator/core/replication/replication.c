@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -368,24 +367,6 @@ void replication_note_promotion(struct core *core, int32_t service)
     if (is_adopted && core->rules >= RULES_DATA)
         note_copies(r, position);
     forget_errant(core, r);
-}
-
-void replication_accept_loss(struct core *core, const struct fact *f, struct effects *effects)
-{
-    int32_t service = core_find_service(core, f->request.service);
-    struct replication *r = replication_of(core, service);
-    bool is_spared = r != NULL && data_hold_find_spared(core, service) != NONE;
-    if (r == NULL || (!r->lost.is_known && !is_spared))
-        return;
-    r->is_chosen |= is_spared;
-    r->had_rival = false;
-    memset(&r->lost, 0, sizeof(r->lost));
-    stale_service(core, service);
-    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
-                "accepted the loss of data of %s%s%s", f->request.service,
-                f->request.reason[0] ? ": " : "", f->request.reason);
-    journal_reply(effects, true, "resumed %s: the loss is accepted, and members may rejoin",
-                  f->request.service);
 }
 
 /* ---------------------------------------------------------------- questions */

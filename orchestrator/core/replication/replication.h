@@ -73,9 +73,6 @@ void replication_forget_positions(struct core *core, struct replication *r);
 /* The target of the move is the primary from now on, and the others have to follow it. */
 void replication_note_promotion(struct core *core, int32_t service);
 
-/* An operator has given up what the primary of this service had lost, if there is anything. */
-void replication_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
-
 /* May the new primary lack writes that it once had, so that it must be read before a rejoin? */
 bool replication_is_unproven(const struct core *core, const struct replication *r);
 

@@ -264,7 +264,7 @@ const char *replication_problem(const struct core *core, int32_t service, char t
     if (r == NULL || !r->is_reported || s->phase != PHASE_STEADY || s->active == NONE)
         return NULL;
     if (core_service_more(core, s)->is_contested)
-        return data_choice_describe(core, service, text);
+        return data_hold_describe_copies(core, service, text);
     if (r->lost.is_known)
         return write_loss(core, r, text);
     bool has_problem = write_spared(core, service, text) || write_no_writes(core, r, text) ||

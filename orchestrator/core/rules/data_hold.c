@@ -1,7 +1,12 @@
 #include "orchestrator/core/rules/data_hold.h"
 
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
+
+#include <string.h>
 
 static bool needs_confirmed_stop(const struct service *s)
 {
@@ -156,4 +161,62 @@ int32_t data_hold_find_spared(const struct core *core, int32_t service)
             core_node_of(core, i)->reach == REACH_UP && data_hold_spares(core, i))
             return i;
     return NONE;
+}
+
+/* ---------------------------------------------------------------- texts */
+
+/* Returns the most that any readable copy lacks of this one. */
+static uint64_t measure_surplus(const struct core *core, const struct replication *r,
+                                const struct position *own)
+{
+    const struct service *s = core_service(core, r->service);
+    uint64_t most = 0;
+    bool is_compared = false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct position *other = &replication_replica(core, r, i)->position;
+        if (other == own || !other->is_known)
+            continue;
+        uint64_t missing = position_missing(other, own);
+        most = missing > most ? missing : most;
+        is_compared = true;
+    }
+    return is_compared ? most : POSITION_UNKNOWN;
+}
+
+static void describe_copy(const struct core *core, int32_t member, char text[TEXT_SIZE])
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    const struct position *own = r == NULL ? NULL : &replication_replica(core, r, member)->position;
+    const char *name = core_node_of(core, member)->name;
+    uint64_t surplus = own == NULL ? POSITION_UNKNOWN : measure_surplus(core, r, own);
+    char amount[POSITION_AMOUNT_SIZE];
+    if (surplus == POSITION_UNKNOWN)
+        text_format(text, TEXT_SIZE, _("the data on %s cannot be compared"), name);
+    else
+        text_format(text, TEXT_SIZE, _("%s has %s that another copy lacks"), name,
+                    position_amount(own->unit, surplus, amount));
+}
+
+const char *data_hold_describe_copies(const struct core *core, int32_t service,
+                                      char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, service);
+    text[0] = '\0';
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        char copy[TEXT_SIZE];
+        size_t used = strlen(text);
+        describe_copy(core, i, copy);
+        text_format(text + used, LINE_SIZE - used, "%s%s", used > 0 ? "; " : "", copy);
+    }
+    return text;
+}
+
+bool data_hold_refuses(const struct core *core, int32_t service, struct effects *effects)
+{
+    struct decision d;
+    if (!data_hold_decides(core, service, NULL, &d))
+        return false;
+    journal_reply(effects, false, "%s is held: %s", service_name(core_service(core, service)),
+                  d.text);
+    return true;
 }

@@ -42,14 +42,19 @@ bool data_hold_spares(const struct core *core, int32_t member);
 /* Returns a reachable member whose rejoin waits for that reason, or NONE. */
 int32_t data_hold_find_spared(const struct core *core, int32_t service);
 
+/* Writes what each copy of a contested service has, and returns `text`. */
+const char *data_hold_describe_copies(const struct core *core, int32_t service,
+                                      char text[LINE_SIZE]);
+
+/* Replies to a request about a held service. Returns false if it is not held. */
+bool data_hold_refuses(const struct core *core, int32_t service, struct effects *effects);
+
 /* ---- data_choice.c */
 
-/* Writes what each copy of a contested service has, and returns `text`. */
-const char *data_choice_describe(const struct core *core, int32_t service, char text[LINE_SIZE]);
+/* An operator has given up what the primary of this service had lost, if there is anything. */
+void data_choice_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
 
-/* These reply to a request about a held service. They return false if it is not held. The second
- * one is for a failover, which may be the choice. */
-bool data_choice_refuses(const struct core *core, int32_t service, struct effects *effects);
+/* This is data_hold_refuses for a failover, which may be the choice. */
 bool data_choice_answers(struct core *core, int32_t service, const struct fact *request,
                          struct effects *effects);
 

@@ -185,7 +185,7 @@ static void accept_loss(struct core *core, const char *author, struct effects *e
     struct parting *p = &core->parting;
     if (p->hold == DATA_HOLD_NONE) {
         for (int32_t i = 0; i < core_service_count(core); i++)
-            if (data_choice_refuses(core, i, effects))
+            if (data_hold_refuses(core, i, effects))
                 return;
         journal_reply(effects, true, "no service with data is held");
         return;

@@ -6,8 +6,7 @@
  *   takeover.c       One controller goes on alone.
  *   history_facts.c  The log learns of that, and of the return of the other one.
  *   abandon.c        If both went on alone, one gives up its history.
- * All of it applies only while the members are marked as a pair for this controller; see votes.h.
- */
+ * repairs.h and resignation.h describe the rest. */
 #ifndef QUORUM_PAIR_PAIR_H
 #define QUORUM_PAIR_PAIR_H
 
@@ -80,15 +79,17 @@ void pair_work(struct quorum *q);  /* at each beat, and when the leadership has 
 void pair_reset(struct quorum *q); /* The members have changed, or a snapshot has come. */
 void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 
-/* ---- pair_gateway.c */
+/* ---- gateway_probes.c */
 enum { PROBED_VIPS_MAX = 8, PROBE_TEST_MS = 5000 };
 struct engine_status;
 bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status);
 int64_t pair_gateway_late_ms(const struct quorum *q); /* So long without contact starts probes. */
 bool pair_gateway_is_test_due(const struct quorum *q);
 void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe);
+
+/* ---- pair_gateway.c */
 void pair_gateway_work(struct quorum *q);
-void pair_gateway_take_over(struct quorum *q); /* if the rule allows it */
+void pair_gateway_take_over(struct quorum *q); /* at each beat, and after each probe */
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 
 /* When a controller that blocks the quorum has to stop extending leases, unless it is asked again.
@@ -96,7 +97,6 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms);
 
 /* ---- pair_fence.c */
-int32_t pair_find_node(const struct core *core, const Ephor__ClusterMember *member); /* or NONE */
 void pair_fence_work(struct quorum *q); /* at each beat */
 void pair_fence_cancel(struct quorum *q);
 bool pair_fence_can_work(const struct quorum *q);
@@ -139,7 +139,7 @@ void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin 
 
 void takeover_feed(const struct quorum *q, Ephor__FeedState *feed); /* for the advice */
 void takeover_on_request(struct quorum *q, const Ephor__ClusterRequest *request);
-void takeover_work(struct quorum *q); /* at each beat, and after each probe */
+void takeover_work(struct quorum *q); /* at each beat */
 
 /* ---- history_facts.c */
 int history_facts_open(struct quorum *q, struct errbuf *e); /* after the engine */

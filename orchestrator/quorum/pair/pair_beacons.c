@@ -5,6 +5,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -127,7 +128,7 @@ static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed
     const struct vip_list list = list_vips(core);
     if (core == NULL || self == NULL || probed->n_vips != list.count || !probed->gateway_answers)
         return VACANCY_UNASKED;
-    int32_t own = pair_find_node(core, self);
+    int32_t own = controller_hosts_find_member(core, self);
     bool is_doubted = list.is_cut, is_astray = false;
     for (size_t i = 0; i < list.count; i++) {
         int32_t holder = list.vips[i]->holder;

@@ -31,18 +31,6 @@ struct machines {
     struct machine_of_pair own, other;
 };
 
-/* A boot id is not evidence enough here, because containers share that of their host. */
-int32_t pair_find_node(const struct core *core, const Ephor__ClusterMember *member)
-{
-    Ephor__RollController controller = EPHOR__ROLL_CONTROLLER__INIT;
-    char host[TEXT_SIZE];
-    uint16_t port;
-    controller.name = member->name;
-    if (text_split_port(member->address, host, sizeof(host), &port))
-        controller.host = host;
-    return controller_hosts_find(core, &controller);
-}
-
 static bool describe_flaw(const struct core *core, const struct machine_of_pair *machine,
                           char problem[TEXT_SIZE])
 {
@@ -69,7 +57,8 @@ static bool find_machines(const struct quorum *q, struct machines *machines,
     for (size_t i = 0; i < m->n_members; i++)
         if (m->members[i]->id == q->controller || m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
             *(m->members[i]->id == q->controller ? &machines->own : &machines->other) =
-                (struct machine_of_pair){m->members[i], pair_find_node(core, m->members[i])};
+                (struct machine_of_pair){m->members[i],
+                                         controller_hosts_find_member(core, m->members[i])};
     if (machines->own.member == NULL || machines->other.member == NULL ||
         describe_flaw(core, &machines->own, problem) ||
         describe_flaw(core, &machines->other, problem))

@@ -4,7 +4,6 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -37,14 +36,6 @@ static void find_peer(const struct quorum *q, char host[TEXT_SIZE])
             text_split_port(m->members[i]->address, host, TEXT_SIZE, &port);
 }
 
-void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
-{
-    probe->gateway = engine_members(q->engine)->gateway;
-    probe->wait_ms = (uint32_t)q->fresh_ms / 4;
-    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
-    q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
-}
-
 static void send_probe(struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
@@ -59,24 +50,6 @@ static void send_probe(struct quorum *q)
             !lease_is_marker(core_vip(core, i)->interface))
             vips[probe.n_vips++] = core_vip(core, i)->address;
     pair_gateway_send(q, &probe);
-}
-
-/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
-int64_t pair_gateway_late_ms(const struct quorum *q)
-{
-    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
-    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
-}
-
-/* A controller that has yet to apply an entry of this term may have missed a takeover. */
-bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status)
-{
-    return now_mono_ms() - status->proven_ms < q->fresh_ms && q->machine.term == status->term;
-}
-
-bool pair_gateway_is_test_due(const struct quorum *q)
-{
-    return q->pair.probed_ms == 0 || now_mono_ms() - q->pair.probed_ms >= PROBE_TEST_MS;
 }
 
 void pair_gateway_work(struct quorum *q)

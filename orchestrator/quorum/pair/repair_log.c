@@ -5,7 +5,6 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/repair_file.h"
-#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <stdlib.h>
@@ -104,7 +103,7 @@ static void on_saved(void *data, bool is_stored)
     log->writing_version = 0;
     log->retry_ms = is_stored ? 0 : now_mono_ms() + RETRY_MS;
     if (is_stored && q->pair.is_leaderless)
-        peers_send_orders(q, true);
+        q->repairs.send_orders(q, true);
 }
 
 /* Only the wall clock outlasts a boot. A time that cannot be right counts as now. */

@@ -7,7 +7,6 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
-#include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <string.h>
@@ -114,7 +113,7 @@ void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
         restore(q, heard->missing_vips[i]);
     repair_log_save(&r->log);
     if (has_ended)
-        peers_send_orders(q, true);
+        q->repairs.send_orders(q, true);
 }
 
 bool repairs_restore(const struct quorum *q, int32_t i)
@@ -254,7 +253,7 @@ static void begin_term(struct quorum *q, uint64_t term)
     r->term = term;
     r->since_ms = now_mono_ms();
     if (was_open && q->pair.is_leaderless)
-        peers_send_orders(q, true);
+        q->repairs.send_orders(q, true);
 }
 
 void repairs_work(struct quorum *q)

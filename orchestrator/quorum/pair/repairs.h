@@ -15,6 +15,7 @@ struct repair_restart { /* There is one at a time. */
 };
 
 struct repairs {
+    void (*send_orders)(struct quorum *q, bool always);
     struct repair_log log;
     struct repair_restart restart;
     Ephor__LeadHeard *heard; /* the last report of the actor; NULL: none in this term */

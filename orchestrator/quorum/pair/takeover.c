@@ -136,12 +136,13 @@ const char *takeover_find_obstacle(const struct quorum *q)
  */
 bool takeover_may_be_stale(const struct quorum *q)
 {
+    const Ephor__Membership *m = engine_members(q->engine);
+    const struct gateway_view *view =
+        m->uses_beacons ? &q->pair.beacons.view.gateway : &q->pair.gateway;
     bool had_gap =
-        pair_beacons_are_used(q) &&
-        gateway_extend_until_ms(&q->pair.beacons.view.gateway, q->fresh_ms) <= now_mono_ms();
-    return has_rules(q) && (!q->pair.fence.has_met || had_gap ||
-                            !roster_is_pair_for(engine_members(q->engine), q->controller) ||
-                            pair_extend_until_ms(q, q->fresh_ms) <= now_mono_ms());
+        m->gateway[0] != '\0' && gateway_extend_until_ms(view, q->fresh_ms) <= now_mono_ms();
+    return has_rules(q) &&
+           (!q->pair.fence.has_met || had_gap || !roster_is_pair_for(m, q->controller));
 }
 
 void takeover_feed(const struct quorum *q, Ephor__FeedState *feed)
@@ -232,6 +233,5 @@ void takeover_work(struct quorum *q)
     q->pair.was_accompanied |= !cluster_is_alone(q);
     if (status.rival_weight != 0)
         q->pair.rival_ms = now_mono_ms();
-    pair_gateway_take_over(q);
     take_over_by_fence(q);
 }

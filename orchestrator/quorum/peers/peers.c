@@ -45,7 +45,7 @@ static void take_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
 static void take_link_probed(struct quorum *q, const Ephor__LinkProbed *probed)
 {
     pair_gateway_on_probed(q, probed);
-    takeover_work(q);
+    pair_gateway_take_over(q);
     peers_renew_lead(q);
 }
 

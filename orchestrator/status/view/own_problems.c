@@ -179,7 +179,7 @@ static void find_held_services(struct view *view)
         struct diagnosis *advice =
             d.rule == RULE_TWO_HISTORIES
                 ? view_add_note(view, STATE_CRITICAL, object, "both controllers went on alone: %s",
-                                data_choice_describe(view->core, i, copies))
+                                data_hold_describe_copies(view->core, i, copies))
                 : view_add_note(view, s->verdict == STATE_CRITICAL ? STATE_CRITICAL : STATE_WARNING,
                                 object,
                                 "it may be outdated, so the service is not started or moved");
