@@ -50,13 +50,14 @@ static void append(Ephor__Membership *m, const Ephor__Membership *of, uint64_t i
 }
 
 void lineage_continue(Ephor__Membership *m, const Ephor__Membership *before, uint64_t id,
-                      Ephor__Origin origin)
+                      Ephor__Origin origin, uint64_t first_index)
 {
     if (has_same_voters(m, before) || (m->n_generations == 0 && m->alone_wall_ms == 0))
         return;
     if (m->n_generations == 0)
         append(m, before, 0, EPHOR__ORIGIN__ORIGIN_AGREED);
     append(m, m, id, origin);
+    m->generations[m->n_generations - 1]->first_index = first_index;
 }
 
 const Ephor__Generation *lineage_newest(const Ephor__Membership *m)

@@ -13,7 +13,7 @@ enum { GENERATIONS_MAX = 8, RIVAL_SILENCE_MS = 1000 };
 
 /* Adds a generation to `m`, which owns its memory, if its voters are not those of `before`. */
 void lineage_continue(Ephor__Membership *m, const Ephor__Membership *before, uint64_t id,
-                      Ephor__Origin origin);
+                      Ephor__Origin origin, uint64_t first_index);
 
 const Ephor__Generation *lineage_newest(const Ephor__Membership *m); /* NULL: There is none. */
 

@@ -53,10 +53,10 @@ def install(lab, database, settings, nodes=None):
         write(lab, n, "db.conf", settings)
 
 
-def add_user(lab, name):
+def add_user(lab, name, nodes=None):
     """To the nodes, with a directory /run/node/data of its own."""
     user = pwd.getpwnam(name)
-    for n in NODES:
+    for n in nodes or NODES:
         with open(lab.path(f"n{n}", "passwd"), "a", encoding="utf-8") as f:
             f.write(f"{name}:x:{user.pw_uid}:{user.pw_gid}::/run/node/data:/bin/sh\n")
         os.mkdir(lab.path(f"n{n}", "data"))
@@ -289,7 +289,7 @@ esac
 
 def set_up_postgres(lab, more="", bindir=None, nodes=None):
     nodes = nodes or NODES
-    add_user(lab, "postgres")
+    add_user(lab, "postgres", nodes)
     install(lab, "postgres", f"data={PG_DATA} socket=/run/node/data bindir={bindir or pg_bin()} patience=30\n", nodes)
     for n in nodes:
         write(lab, n, "server", PG_SERVER, 0o755)

@@ -55,9 +55,9 @@ static void play(struct side *side, uint32_t controller, const char *history, ui
         for (size_t i = 0; i < length; i++)
             id = id * 131 + (uint8_t)history[i];
         set_voters(next, history, length);
-        lineage_continue(next, side->members, id,
-                         history[1] == '!' ? EPHOR__ORIGIN__ORIGIN_STALE
-                                           : EPHOR__ORIGIN__ORIGIN_AGREED);
+        lineage_continue(
+            next, side->members, id,
+            history[1] == '!' ? EPHOR__ORIGIN__ORIGIN_STALE : EPHOR__ORIGIN__ORIGIN_AGREED, 1);
         ephor__membership__free_unpacked(side->members, NULL);
         side->members = next;
         history += length + (history[length] == ' ');

@@ -117,3 +117,44 @@ int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uin
             r->row.index = c->row_index = fork_index - 1;
     return ERR_OK;
 }
+
+int store_keep_undo(const char *dir, struct errbuf *e)
+{
+    struct whole_controller *c = find_caller();
+    const struct sim_disk *disk = &c->server->disk;
+    size_t size = disk->log.count * sizeof(disk->log.entries[0]);
+    if (!can_write(c))
+        return err_set(e, ERR_IO, "%s cannot be written", dir);
+    c->files.undo = whole_alloc(c->whole, sizeof(*disk));
+    *c->files.undo = (struct sim_disk){.log = disk->log, .snapshot = disk->snapshot};
+    if (size > 0)
+        c->files.undo->log.entries = memcpy(whole_alloc(c->whole, size), disk->log.entries, size);
+    return ERR_OK;
+}
+
+int store_undo(const char *dir, uint32_t controller, struct errbuf *e)
+{
+    struct whole_controller *c = find_caller();
+    struct sim_disk *disk = &c->server->disk, before = *disk;
+    if (!can_write(c) || disk->lost_index != 1)
+        return err_set(e, ERR_IO, "%s cannot be written", dir);
+    whole_trace(c->whole, "%u returns to its abandoned log", controller);
+    sim_disk_reset(disk);
+    sim_log_copy(&disk->log, &c->files.undo->log);
+    disk->snapshot = c->files.undo->snapshot;
+    disk->term = before.term;
+    disk->voted_for = before.voted_for;
+    return ERR_OK;
+}
+
+bool store_has_undo(const char *dir)
+{
+    (void)dir;
+    return find_caller()->files.undo != NULL;
+}
+
+void store_drop_undo(const char *dir)
+{
+    (void)dir;
+    find_caller()->files.undo = NULL;
+}

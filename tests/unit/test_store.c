@@ -32,6 +32,29 @@ TEST(creates_and_finds_again)
     store_close(store);
 }
 
+TEST(an_abandoned_log_returns_only_before_that_of_the_winner, .rows = 2)
+{
+    char kept[PATH_MAX];
+    struct store *store = open_in(dir);
+    append(store, 1, 10, 3);
+    store_close(store);
+    snprintf(kept, sizeof(kept), "%s", file_in(dir, "kept"));
+    ck_assert_msg(store_keep_undo(dir, &e) == ERR_OK, "%s", e.text);
+    ck_assert_msg(store_abandon(dir, 7, 5, 7, kept, &e) == ERR_OK, "%s", e.text);
+    ck_assert_int_eq(store_abandon(dir, 7, 5, 7, kept, &e), ERR_EXISTS);
+    store = open_in(dir);
+    uint64_t term = store_state(store)->term;
+    expect_log(store, 1, 0);
+    if (_i == 1)
+        append(store, 1, 4, term);
+    store_close(store);
+    ck_assert_msg(store_undo(dir, 7, &e) == ERR_OK, "%s", e.text);
+    store = open_in(dir);
+    expect_log(store, 1, _i == 1 ? 4 : 10);
+    ck_assert(store_state(store)->term == term && store_state(store)->lost_index == 0);
+    store_close(store);
+}
+
 TEST(keeps_hard_state)
 {
     struct store *store = open_in(dir);

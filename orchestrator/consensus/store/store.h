@@ -104,6 +104,14 @@ int store_repair(const char *dir, uint32_t controller, struct errbuf *said, stru
 int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
                   const char *copy, struct errbuf *e);
 
+/* A second copy, made before store_abandon, lets store_undo put the log and the snapshot of a
+ * closed store back, unless that entry has come meanwhile. The term and the vote stay as they are.
+ */
+int store_keep_undo(const char *dir, struct errbuf *e);
+int store_undo(const char *dir, uint32_t controller, struct errbuf *e);
+bool store_has_undo(const char *dir);
+void store_drop_undo(const char *dir);
+
 /* As of the last successful write. */
 const struct store_state *store_state(const struct store *store);
 

@@ -6,6 +6,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/store/store_file.h"
+#include "orchestrator/consensus/store/store_tools.h"
 #include "orchestrator/consensus/store/store_verify.h"
 #include "orchestrator/raft/raft.h"
 
@@ -80,28 +81,17 @@ static int read_last(struct repair *repair, struct errbuf *e)
     return err;
 }
 
-static int copy_to(const struct repair *repair, const char *path, struct errbuf *e)
-{
-    if (access(path, F_OK) == 0)
-        return err_set(e, ERR_INVALID, "%s exists already", path);
-    char *sql = sqlite3_mprintf("VACUUM INTO %Q", path);
-    int rc = sql == NULL ? SQLITE_NOMEM : sqlite3_exec(repair->db, sql, NULL, NULL, NULL);
-    sqlite3_free(sql);
-    if (rc == SQLITE_OK)
-        return ERR_OK;
-    unlink(path);
-    return err_set(e, ERR_IO, "the log could not be copied to %s: %s", path,
-                   sqlite3_errmsg(repair->db));
-}
-
 static void keep_copy(const struct repair *repair, const char *dir, const char *name)
 {
     char copy[PATH_MAX];
     struct errbuf e;
     if (store_file_path(copy, dir, name, &e) != ERR_OK || access(copy, F_OK) == 0)
         return; /* the first one tells most */
-    if (copy_to(repair, copy, &e) != ERR_OK)
-        log_warning("storage", "%s", e.text);
+    char *sql = sqlite3_mprintf("VACUUM INTO %Q", copy);
+    if (sql == NULL || sqlite3_exec(repair->db, sql, NULL, NULL, NULL) != SQLITE_OK)
+        log_warning("storage", "the log could not be copied to %s: %s", copy,
+                    sqlite3_errmsg(repair->db));
+    sqlite3_free(sql);
 }
 
 /* The last entry that was ever acknowledged, also before other damage that is not repaired yet. */
@@ -230,20 +220,26 @@ static int drop_history(struct repair *repair, uint64_t rival_term, struct errbu
     return execute(repair, sql, e);
 }
 
+static int open_locked(struct repair *repair, const char *dir, uint32_t controller, int *lock,
+                       struct errbuf *e)
+{
+    int err = store_file_path(repair->path, dir, "log.db", e);
+    if (err == ERR_OK)
+        err = store_file_lock(dir, lock, e);
+    if (err == ERR_OK)
+        err = store_file_open(dir, controller, false, &repair->db, e);
+    return err == ERR_OK ? store_verify_the_hard_state(repair->db, repair->path, &repair->state, e)
+                         : err;
+}
+
 int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uint64_t rival_term,
                   const char *copy, struct errbuf *e)
 {
     struct repair repair = {0};
     int lock = -1;
-    int err = store_file_path(repair.path, dir, "log.db", e);
+    int err = copy[0] == '\0' ? ERR_OK : store_backup(dir, copy, e);
     if (err == ERR_OK)
-        err = store_file_lock(dir, &lock, e);
-    if (err == ERR_OK)
-        err = store_file_open(dir, controller, false, &repair.db, e);
-    if (err == ERR_OK)
-        err = store_verify_the_hard_state(repair.db, repair.path, &repair.state, e);
-    if (err == ERR_OK && copy[0] != '\0')
-        err = copy_to(&repair, copy, e);
+        err = open_locked(&repair, dir, controller, &lock, e);
     if (err == ERR_OK)
         err = execute(&repair, "BEGIN IMMEDIATE", e);
     if (err == ERR_OK)
@@ -253,6 +249,64 @@ int store_abandon(const char *dir, uint32_t controller, uint64_t fork_index, uin
     if (err == ERR_OK)
         err = execute(&repair, "COMMIT", e);
     sqlite3_close(repair.db); /* This rolls back what has failed. */
+    if (lock >= 0)
+        close(lock);
+    return err;
+}
+
+/* ---------------------------------------------------------------- a winner that has vanished */
+
+#define UNDO_NAME "log.db.undo"
+
+bool store_has_undo(const char *dir)
+{
+    char path[PATH_MAX];
+    struct errbuf e;
+    return store_file_path(path, dir, UNDO_NAME, &e) == ERR_OK && access(path, F_OK) == 0;
+}
+
+void store_drop_undo(const char *dir)
+{
+    char path[PATH_MAX];
+    struct errbuf e;
+    if (store_file_path(path, dir, UNDO_NAME, &e) == ERR_OK)
+        unlink(path);
+}
+
+int store_keep_undo(const char *dir, struct errbuf *e)
+{
+    char path[PATH_MAX];
+    int err = store_file_path(path, dir, UNDO_NAME, e);
+    return err == ERR_OK ? store_backup(dir, path, e) : err;
+}
+
+static int put_back(struct repair *repair, const char *path, struct errbuf *e)
+{
+    repair->state.lost_index = repair->state.lost_term = 0;
+    char *sql = sqlite3_mprintf(
+        "ATTACH %Q AS undo; BEGIN; DELETE FROM main.log; DELETE FROM main.snapshot; "
+        "INSERT INTO main.log SELECT * FROM undo.log; "
+        "INSERT INTO main.snapshot SELECT * FROM undo.snapshot; "
+        "REPLACE INTO main.meta SELECT * FROM undo.meta WHERE name = 'joins'; "
+        "UPDATE main.meta SET value = 0 WHERE name IN ('lost_index', 'lost_term'); "
+        "UPDATE main.meta SET value = %lld WHERE name = 'checksum'; COMMIT",
+        path, (long long)store_checksum_of_hard_state(&repair->state));
+    int err = sql == NULL ? err_set(e, ERR_NOMEM, "out of memory") : execute(repair, sql, e);
+    sqlite3_free(sql);
+    return err;
+}
+
+int store_undo(const char *dir, uint32_t controller, struct errbuf *e)
+{
+    struct repair repair = {0};
+    char path[PATH_MAX];
+    int lock = -1;
+    int err = store_file_path(path, dir, UNDO_NAME, e);
+    if (err == ERR_OK)
+        err = open_locked(&repair, dir, controller, &lock, e);
+    if (err == ERR_OK && repair.state.lost_index == 1)
+        err = put_back(&repair, path, e);
+    sqlite3_close(repair.db);
     if (lock >= 0)
         close(lock);
     return err;

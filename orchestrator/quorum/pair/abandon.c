@@ -13,6 +13,8 @@
 
 #include <string.h>
 
+enum { WINNER_SILENCE_MS = 4000 }; /* A winner without a leader may yield for 3 s. */
+
 /* ---------------------------------------------------------------- the weight */
 
 /* Returns NULL unless this controller has decided without its partner. */
@@ -126,11 +128,36 @@ static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
 
 /* ---------------------------------------------------------------- losing */
 
+void abandon_open(struct quorum *q)
+{
+    q->pair.undo_since_ms = store_has_undo(q->pair.state_dir) ? now_mono_ms() : 0;
+}
+
+/* Without any log this controller could not stand in for a winner that fails just now. It has not
+ * helped to commit anything since, and its report keeps the services with data held. */
+static void await_winner(struct quorum *q, const struct engine_status *status)
+{
+    struct pair *pair = &q->pair;
+    int64_t since_ms =
+        status->heard_ms > pair->undo_since_ms ? status->heard_ms : pair->undo_since_ms;
+    if (status->lost_index == 0 && q->leader != 0 && q->machine.term == status->term) {
+        store_drop_undo(pair->state_dir);
+        pair->undo_since_ms = 0;
+    } else if (status->lost_index == 1 && now_mono_ms() - since_ms >= WINNER_SILENCE_MS) {
+        log_warning("pair",
+                    "the other controller has not sent its log: this one returns to its own");
+        pair->is_undoing = true;
+        process_restart(q->process);
+    }
+}
+
 void abandon_work(struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
     engine_set_weight(q->engine, find_claimed_weight(q, &status));
+    if (q->pair.undo_since_ms != 0)
+        await_winner(q, &status);
     if (status.rival_term == 0 || q->pair.rival_term != 0)
         return;
     const struct parting *parting = find_own_parting(q);
@@ -138,21 +165,34 @@ void abandon_work(struct quorum *q)
                         "its decisions, which stay in its journal");
     q->pair.rival_term = status.rival_term;
     q->pair.fork_index = parting != NULL ? parting->index : status.members_index;
+    q->pair.keeps_undo = engine_members(q->engine)->uses_beacons;
     q->pair.abandoned = list_decisions(q);
     saved_controllers_save(q->pair.state_dir, engine_members(q->engine));
     process_restart(q->process);
 }
 
 /* If this fails, the next run meets the winner again. */
+static int abandon(struct quorum *q, struct errbuf *e)
+{
+    const struct pair *pair = &q->pair;
+    char copy[PATH_MAX] = "";
+    store_drop_undo(pair->state_dir);
+    int err = keep_report(q, copy, e);
+    if (err == ERR_OK && pair->keeps_undo)
+        err = store_keep_undo(pair->state_dir, e);
+    return err != ERR_OK ? err
+                         : store_abandon(pair->state_dir, q->controller, pair->fork_index,
+                                         pair->rival_term, copy, e);
+}
+
 void abandon_close(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     struct errbuf e = {.text = ""};
-    char copy[PATH_MAX] = "";
-    if (pair->rival_term != 0 && (keep_report(q, copy, &e) != ERR_OK ||
-                                  store_abandon(pair->state_dir, q->controller, pair->fork_index,
-                                                pair->rival_term, copy, &e) != ERR_OK))
+    if (pair->rival_term != 0 && abandon(q, &e) != ERR_OK)
         log_error("pair", "the log cannot be abandoned: %s", e.text);
+    if (pair->is_undoing && store_undo(pair->state_dir, q->controller, &e) != ERR_OK)
+        log_error("pair", "the abandoned log cannot be put back: %s", e.text);
     ephor__dropped_history__free_unpacked(pair->abandoned, NULL);
     ephor__dropped_histories__free_unpacked(pair->unreported, NULL);
 }

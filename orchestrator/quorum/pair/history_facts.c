@@ -87,7 +87,7 @@ void history_facts_part(struct quorum *q, bool is_new_term)
     engine_status(q->engine, &status);
     parting.generation = generation->id;
     parting.origin = generation->origin;
-    parting.index = status.members_index;
+    parting.index = generation->first_index;
     parting.controller = q->seat;
     parting.run = q->proposals.run;
     parting.has_rival = status.rival_weight >= STAKE_PROMOTED * WEIGHT_STAKE ||

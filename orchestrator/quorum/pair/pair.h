@@ -66,6 +66,8 @@ struct pair {
     Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
     bool was_accompanied;                /* It has not been the sole voter ever since its start. */
     int64_t rival_ms;                    /* when another history was last heard; 0: never */
+    bool keeps_undo, is_undoing;         /* See store_undo for these three. */
+    int64_t undo_since_ms; /* since when this run waits for the winner; 0: it does not */
     uint32_t partings_pending;
     bool is_return_proposed;
     struct history_request request;
@@ -165,6 +167,7 @@ enum { /* A weight is one of the first four, plus what the history has at stake.
 /* Of two histories, the one with the greater weight wins, and then the lower id. */
 uint32_t takeover_weight(const struct quorum *q);
 
+void abandon_open(struct quorum *q);
 void abandon_work(struct quorum *q);  /* at each beat */
 void abandon_close(struct quorum *q); /* after the engine */
 

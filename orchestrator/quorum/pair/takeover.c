@@ -56,7 +56,7 @@ void takeover_stamp(const struct quorum *q, Ephor__Membership *m, Ephor__Origin 
     const uint64_t unique[] = {q->proposals.run, status.last_index, (uint64_t)now_mono_ms()};
     if (has_rules(q))
         lineage_continue(m, engine_members(q->engine), XXH3_64bits(unique, sizeof(unique)) | 1,
-                         origin);
+                         origin, status.commit_index + 1);
 }
 
 /* A learner needs a partner that went on without it: one that is joining has never had a vote. */
