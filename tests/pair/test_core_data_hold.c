@@ -206,6 +206,24 @@ TEST(a_stake_counts_from_the_decision_and_belongs_to_its_author)
     ck_assert_int_eq(b.core->parting.stake, STAKE_NONE);
 }
 
+TEST(after_a_break_the_lag_behind_a_lost_primary_is_unknown, .rows = 3)
+{
+    PART();
+    if (_i > 0)
+        PART();
+    if (_i == 2)
+        report("primary a:100", "standby a:100", "");
+    report("", "standby a:100", "");
+    lose_node();
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    if (_i == 1) {
+        ck_assert_why("lacks an unknown amount");
+        accept_loss("n2");
+    }
+    confirm("", "standby a:100", "");
+    ck_assert_str_eq(promoted(), "n2");
+}
+
 static const struct conflict {
     enum stake own, dropped;
     bool is_conflict, was_serving, is_accepted;

@@ -40,7 +40,7 @@ TEST(data_outweighs_changes_which_outweigh_standing_in)
         lead_alone(rank % 2 == 1);
         quorum.machine.core->parting =
             (struct parting){.partner = 2, .index = 9, .stake = rank / 4};
-        quorum.machine.changed_index = rank % 4 < 2 ? 8 : 10;
+        quorum.machine.changed_index = rank % 4 < 2 ? 8 : 9;
         abandon_work(&quorum);
         ck_assert(claimed > previous && claimed < WEIGHT_SHARED);
         previous = claimed;

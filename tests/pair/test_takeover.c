@@ -82,13 +82,14 @@ static const struct request {
     const char *refusal;
     uint32_t leader, marked_only;
     bool is_stale, is_no_pair, was_left_behind, is_joining, has_lost_entries, is_storage_broken;
-    bool has_just_started, had_gateway_gap, has_old_rules;
+    bool has_just_started, had_gateway_gap, owns_link, has_old_rules;
 } requests[] = {
     {.refusal = ""},
     {"has a leader", .leader = 2},
     {"", .marked_only = 1},
     {"", .is_stale = true, .has_just_started = true},
     {"", .is_stale = true, .had_gateway_gap = true},
+    {"", .is_stale = true, .had_gateway_gap = true, .owns_link = true},
     {"", .is_stale = true, .marked_only = 2},
     {"", .is_stale = true, .is_no_pair = true},
     {"", .is_stale = true, .was_left_behind = true, .is_no_pair = true, .leader = 2},
@@ -114,6 +115,8 @@ TEST(a_takeover_by_hand_needs_the_whole_log_and_no_leader, .rows = COUNT_OF(requ
         world.controllers[OWN].kind = EPHOR__MEMBER_KIND__LEARNER;
     if (row->had_gateway_gap)
         pair_use_gateway();
+    world.members.uses_beacons = row->owns_link;
+    quorum.pair.beacons.view = (struct beacon_view){.since_ms = 1, .until_ms = START_MS};
     quorum.pair.fence.has_met = !row->has_just_started;
     quorum.machine.core->rules = row->has_old_rules ? RULES_ALONE - 1 : RULES_ALONE;
     takeover_on_request(&quorum, &request);

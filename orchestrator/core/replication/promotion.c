@@ -175,7 +175,7 @@ static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct f
 {
     if (!is_known_loss_allowed(j, candidate, f))
         return false;
-    if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated))
+    if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated && !j->r->is_unwatched))
         return true;
     return reject(f, true, _("lacks an unknown amount: the last position of %s is not known"),
                   core_node_of(j->core, j->primary)->name);

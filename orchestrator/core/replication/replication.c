@@ -295,6 +295,7 @@ static void apply_member(struct core *core, struct replication *r, const struct 
     store_position(core, replica, report);
     if (member != s->active)
         return;
+    r->is_unwatched &= !replica->position.is_known;
     bool is_before_promotion =
         s->phase == PHASE_STARTING || core->at_ms - f->positions.age_ms < s->since_ms;
     if (f->positions.order == 0 && is_before_promotion &&
@@ -362,7 +363,7 @@ void replication_note_promotion(struct core *core, int32_t service)
     if (is_adopted) /* it may have writes that it has not acknowledged */
         memset(&r->floor, 0, sizeof(r->floor));
     r->seen_ms = r->promoted_ms = core->at_ms;
-    r->is_outdated = r->is_undated = r->has_led = false;
+    r->is_outdated = r->is_undated = r->has_led = r->is_unwatched = false;
     r->copies = 0;
     if (is_adopted && core->rules >= RULES_DATA)
         note_copies(r, position);

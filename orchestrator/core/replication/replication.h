@@ -40,7 +40,8 @@ struct replication { /* of one service; ordered by service */
         bool is_read;   /* positions have arrived since a sole voter began its term */
         bool is_chosen; /* an operator has chosen the primary, whatever the others have */
         bool had_rival; /* a dropped history has served the old primary, which has yet to rejoin */
-        int64_t retry_ms; /* a planned move failed: there is no automatic one before this time */
+        bool is_unwatched; /* another history may have served the primary since it was last read */
+        int64_t retry_ms;  /* a planned move failed: there is no automatic one before this time */
         /* of the open move */
         bool is_planned;   /* the old member worked when it began */
         bool is_pinned;    /* no other target will do */

@@ -10,6 +10,8 @@
 /* ---- parting.c */
 void parting_apply(struct core *core, const struct history_change *change, struct effects *effects);
 
+bool parting_concerns_data(const struct core *core); /* Has any service data? */
+
 /* A stake counts from the decision, because its outcome may never reach the log. */
 void parting_note_service(struct core *core, int32_t service);
 void parting_note_fence(struct core *core, bool is_confirmed);

@@ -54,7 +54,7 @@ bool parting_conflicts(const struct parting *own, enum stake dropped, bool was_s
 
 /* ---------------------------------------------------------------- the hold */
 
-static bool has_any_data(const struct core *core)
+bool parting_concerns_data(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++)
         if (service_has_data(core, i))
@@ -128,7 +128,8 @@ static bool is_seat(uint32_t seat)
     return seat >= 1 && seat <= CONTROLLERS_MAX;
 }
 
-/* A learner that stands in has the stakes of its partner in its log, which are not its own. */
+/* A learner that stands in has the stakes of its partner in its log, which are not its own. A
+ * repeated parting follows a break, in which the partner may have stood in. */
 static void part(struct core *core, const struct history_change *change)
 {
     struct parting *p = &core->parting;
@@ -143,8 +144,11 @@ static void part(struct core *core, const struct history_change *change)
     p->term_index = core->index;
     p->is_presumed |= is_new && change->is_presumed;
     p->is_serving &= !is_new_run || own->is_stopping;
-    for (uint32_t i = 0; i < core->shape.replications; i++)
-        replication_at(core, i)->is_read = replication_at(core, i)->is_chosen = false;
+    for (uint32_t i = 0; i < core->shape.replications; i++) {
+        struct replication *r = replication_at(core, i);
+        r->is_read = r->is_chosen = false;
+        r->is_unwatched |= !is_new || is_new_run || change->is_stale;
+    }
     if (change->has_rival)
         begin_hold(core, DATA_HOLD_RIVAL, is_new_run);
     else if (is_new && change->is_stale)
@@ -192,9 +196,11 @@ static void accept_loss(struct core *core, const char *author, struct effects *e
     }
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, author,
                 "accepted the loss of what the other controller may have decided");
+    for (uint32_t i = 0; i < core->shape.replications; i++)
+        replication_at(core, i)->is_unwatched = false;
     p->is_accepted = true;
     p->is_presumed = false;
-    if (has_any_data(core))
+    if (parting_concerns_data(core))
         raise_stake(p, STAKE_PROMOTED);
     end_hold(core, "an operator has accepted the loss", effects);
     journal_reply(effects, true, "services with data go on from what this controller knows");

@@ -75,6 +75,7 @@ static void visit_parting(struct visit *v, struct core *core)
         visit_bool(v, &replication_at(core, i)->is_read);
         visit_bool(v, &replication_at(core, i)->is_chosen);
         visit_bool(v, &replication_at(core, i)->had_rival);
+        visit_bool(v, &replication_at(core, i)->is_unwatched);
     }
 }
 

@@ -28,7 +28,7 @@ static const struct parting *find_own_parting(const struct quorum *q)
 
 static bool has_changes(const struct quorum *q, const struct parting *parting)
 {
-    return quorum_newest(q)->changed_index > parting->index;
+    return quorum_newest(q)->changed_index >= parting->index;
 }
 
 /* With equal stakes, the weight prefers the controller that is most likely to serve now. */

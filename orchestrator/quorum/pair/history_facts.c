@@ -2,6 +2,7 @@
  * core/rules/data_hold.h draws the consequences. */
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/machine/histories.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
@@ -74,6 +75,23 @@ static void propose_parting(struct quorum *q, Ephor__Parting *parting)
     free(bytes.data);
 }
 
+/* While this controller was not heard on the link, its partner may have stood in. */
+static bool has_unreported_break(const struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    int64_t doubted_ms = q->pair.beacons.view.doubted_ms;
+    if (doubted_ms == 0 || now_mono_ms() - doubted_ms > q->fresh_ms ||
+        core->parting.hold != DATA_HOLD_NONE || core->parting.is_accepted)
+        return false;
+    for (uint32_t i = 0; i < core->shape.replications; i++) {
+        const struct replication *r = replication_at(core, i);
+        int32_t primary = replication_primary(core, r);
+        if (!r->is_unwatched && primary != NONE && core_node_of(core, primary)->reach != REACH_UP)
+            return true;
+    }
+    return false;
+}
+
 void history_facts_part(struct quorum *q, bool is_new_term)
 {
     Ephor__Parting parting = EPHOR__PARTING__INIT;
@@ -93,7 +111,8 @@ void history_facts_part(struct quorum *q, bool is_new_term)
     parting.has_rival = status.rival_weight >= STAKE_PROMOTED * WEIGHT_STAKE ||
                         (own != NULL && own->stake != STAKE_NONE);
     bool is_known = known->generation == generation->id && known->partner == parting.partner &&
-                    (!parting.has_rival || known->hold == DATA_HOLD_RIVAL);
+                    (!parting.has_rival || known->hold == DATA_HOLD_RIVAL) &&
+                    !has_unreported_break(q);
     if (is_new_term || (!is_known && q->pair.partings_pending == 0))
         propose_parting(q, &parting);
 }

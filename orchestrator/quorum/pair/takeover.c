@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/pair/pair.h"
@@ -69,10 +70,7 @@ static bool is_one_of_two(const struct quorum *q)
 
 bool takeover_has_data(const struct core *core)
 {
-    for (int32_t i = 0; core != NULL && i < core_service_count(core); i++)
-        if (service_has_data(core, i))
-            return true;
-    return core == NULL;
+    return core == NULL || parting_concerns_data(core);
 }
 
 static bool go_alone(struct quorum *q, struct takeover how, const char *why)
