@@ -159,10 +159,15 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
     locale_weekday(since, now_wall_ms() - loss->for_ms);
     if (quorum_loss_is_short(loss)) {
         write_missing(feed, missing);
-        text_format_words(
-            diagnosis->evidence, sizeof(diagnosis->evidence),
-            _("since %s, %s reaches %u of %u controllers, but %u are needed; missing: %s"), since,
-            feed->controller_name, loss->reached, loss->voters, loss->needed, missing);
+        if (loss->voters == 1)
+            text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence),
+                              _("since %s, %s does not reach the only controller with a vote: %s"),
+                              since, feed->controller_name, missing);
+        else
+            text_format_words(
+                diagnosis->evidence, sizeof(diagnosis->evidence),
+                _("since %s, %s reaches %u of %u controllers, but %u are needed; missing: %s"),
+                since, feed->controller_name, loss->reached, loss->voters, loss->needed, missing);
         return;
     }
     text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence),
