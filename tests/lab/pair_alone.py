@@ -42,7 +42,8 @@ def a_keeper_repairs_in_place(lab: Any) -> None:
     switch_on(lab, 2)
     await_pair(lab)
     for text in ("c1 ordered n1 to restore it", "c1 ordered its restart"):
-        wait_for(f"the journal has '{text}'", lambda t=text: any(t in row["text"] for row in lab.cluster["c2"].journal()))
+        wait_for(f"the journal has '{text}'",
+                 lambda t=text: any(t in row["text"] for row in lab.cluster["c2"].journal()))
     wait_for("the file is removed", lambda: not Path(c1.home, "state/repairs").exists())
 
 
@@ -65,8 +66,8 @@ def a_controller_starts_alone_on_a_full_disk_and_notifies(lab: Any) -> None:
     c1, told = lab.cluster["c1"], Path(lab.path("told"))
     told.touch()
     told.chmod(0o666)
-    lab.edit_all(("checks : {", f'receivers : {{ ops : {{ type = "command"; command = [ "/usr/bin/tee", "-a", "{told}" ]; }}; }};'
-                                "\nchecks : {"))
+    receiver = f'type = "command"; command = [ "/usr/bin/tee", "-a", "{told}" ];'
+    lab.edit_all(("checks : {", "receivers : { ops : { %s }; };\nchecks : {" % receiver))
     c1.ctl("config", "apply", "--yes")
     for controller in lab.cluster.all:
         controller.stop()
