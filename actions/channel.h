@@ -64,6 +64,7 @@ void channel_close(struct channel *channel);
 
 /* The programs, from actions/scripts/. */
 extern const char channel_lease_program[];
+extern const char channel_start_program[]; /* It only starts ephor-node. */
 extern const char channel_watch_program[];
 extern const char channel_order_program[];
 extern const char channel_ready_program[];

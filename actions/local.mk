@@ -7,7 +7,7 @@ SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts
 	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
 	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh actions/scripts/copy.sh \
-	actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/routed.sh
+	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/routed.sh
 EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
@@ -20,7 +20,7 @@ actions/programs.c: $(SHELL_PARTS)
 	  for p in "lease memory lists leader addresses guard neighbours ports routed hold renew lease" \
 	    "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
-	    "check agent check" "copy copy" "watch memory watch"; do \
+	    "check agent check" "copy copy" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \

@@ -21,12 +21,22 @@ enum {
 
 static const char no_answer[] = "the lease channel does not answer";
 
+static void reopen(struct actor_node *node)
+{
+    channel_close(node->lease);
+    if (!lease_channel_open(node))
+        node_lost(node, "cannot open the lease channel");
+}
+
 static void on_line(void *data, const char *line)
 {
     struct actor_node *node = data;
     if (node->is_watched && strcmp(line, "led") == 0) {
         node_add_duty(node, DUTY_COMMANDS);
         lease_channel_upgrade(node);
+    } else if (node->has_program && node->phase == NODE_OPENING && strcmp(line, "absent") == 0) {
+        node->has_program = false;
+        reopen(node);
     } else {
         lease_reply_parse(node, line);
     }
@@ -64,9 +74,10 @@ bool lease_channel_open(struct actor_node *node)
     node->short_leases.is_prepared = false;
     lease_ports_note_new_channel(node);
     node->is_watched = !needs_lease_loop(node);
+    const char *program = node->has_program ? channel_start_program : channel_lease_program;
     node->lease =
         channel_open(actor->loop, node->ssh, node->is_watched ? CHANNEL_WATCH : CHANNEL_LEASE,
-                     node->is_watched ? channel_watch_program : channel_lease_program, &ops, node);
+                     node->is_watched ? channel_watch_program : program, &ops, node);
     return lease_sender_introduce(node);
 }
 
@@ -74,12 +85,10 @@ void lease_channel_upgrade(struct actor_node *node)
 {
     if (!node->is_watched || node->phase < NODE_OPENING || !needs_lease_loop(node))
         return;
-    channel_close(node->lease);
     timer_stop(node->beat);
     node->phase = NODE_OPENING;
     node->told = REACH_UNTOLD; /* The next report says whether the node can guard addresses. */
-    if (!lease_channel_open(node))
-        node_lost(node, "cannot open the lease channel");
+    reopen(node);
 }
 
 static int64_t longest_patience_ms(const struct actor_node *node)

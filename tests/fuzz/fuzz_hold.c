@@ -34,7 +34,7 @@ static struct played { /* one input's world */
     bool may_act;
 } world;
 
-const char channel_lease_program[] = "", channel_watch_program[] = "";
+const char channel_lease_program[] = "", channel_start_program[] = "", channel_watch_program[] = "";
 
 /* ---------------------------------------------------------------- what is played */
 

@@ -120,3 +120,14 @@ def a_monitored_node_gets_no_lease_loop(lab: Lab) -> None:
     lab.settled()
     lab.ctl("roll", "--run", "true", "--settle", "0s", "--allow-outage", "--yes", "--wait", "role=seen")
     claim(has_lease_loop(), "a roll ran without the lease loop")
+
+
+@scenario(tier="slow", seconds=10)
+def a_later_session_falls_back_to_the_shell(lab: Lab) -> None:
+    for program in ("ephor-node", "shell"):
+        lab.lab("cut", 2)
+        wait_for("the session is lost", lambda: not lab.node("n2")["reachable"])
+        lab.lab("heal", 2)
+        wait_for(f"n2 runs {program}", lambda p=program: lab.node("n2")["reachable"] and
+                 lab.node("n2")["lease_program"] == p, 10)
+        lab.use_shell(2)

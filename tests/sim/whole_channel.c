@@ -20,6 +20,7 @@ enum {
 };
 
 const char channel_lease_program[] = "lease";
+const char channel_start_program[] = "start";
 const char channel_watch_program[] = "watch";
 const char channel_order_program[] = "order";
 const char channel_ready_program[] = "ready";
@@ -346,7 +347,9 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
     struct channel *channel = whole_alloc(whole_of(ssh), sizeof(*channel));
     channel->ssh = ssh;
     /* Nodes behave like a gate that does not know watch.sh. */
-    channel->program = program == channel_watch_program ? channel_lease_program : program;
+    channel->program = program == channel_watch_program || program == channel_start_program
+                           ? channel_lease_program
+                           : program;
     channel->ops = ops;
     channel->data = data;
     channel->is_open = true;

@@ -19,7 +19,7 @@
 
 enum { TERM = 7, FRESH_MS = 60000, PATIENCE_MS = 10000 };
 
-const char channel_lease_program[] = "";
+const char channel_lease_program[] = "", channel_start_program[] = "";
 const char channel_watch_program[] = "";
 const char channel_ready_program[] = "";
 const char channel_check_program[] = "";
