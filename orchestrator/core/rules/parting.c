@@ -128,6 +128,18 @@ static bool is_seat(uint32_t seat)
     return seat >= 1 && seat <= CONTROLLERS_MAX;
 }
 
+/* Behind a split link the partner may finish such a move too, and choose another member. */
+static bool is_between_primaries(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        enum phase phase = core_service(core, i)->phase;
+        if (service_has_data(core, i) && (phase == PHASE_RELEASING || phase == PHASE_COMPARING ||
+                                          phase == PHASE_ACQUIRING_FIRST))
+            return true;
+    }
+    return false;
+}
+
 /* A learner that stands in has the stakes of its partner in its log, which are not its own. A
  * repeated parting follows a break, in which the partner may have stood in. */
 static void part(struct core *core, const struct history_change *change)
@@ -151,7 +163,7 @@ static void part(struct core *core, const struct history_change *change)
     }
     if (change->has_rival)
         begin_hold(core, DATA_HOLD_RIVAL, is_new_run);
-    else if (is_new && change->is_stale)
+    else if (is_new && (change->is_stale || (change->is_presumed && is_between_primaries(core))))
         begin_hold(core, DATA_HOLD_STALE, is_new_run);
     else if (p->hold != DATA_HOLD_NONE ||
              (p->is_presumed && is_new_run && !own->is_stopping && may_have_been_fenced(core)))
