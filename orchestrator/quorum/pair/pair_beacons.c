@@ -181,6 +181,8 @@ void pair_beacons_work(struct quorum *q)
     b->is_data_astray &= !b->view.is_vacant;
     if (!pair_beacons_are_used(q))
         return;
+    if (is_sole_voter(q) && !b->view.is_vacant) /* The pair may form before any probe has ended. */
+        b->view.doubted_ms = now_mono_ms();
     bool is_alone = is_late(q, &status) && (is_sole_voter(q) || is_able(q, &status));
     if (is_alone || !roster_is_pair_for(engine_members(q->engine), q->controller))
         b->unanswered = 0;
