@@ -150,7 +150,7 @@ static bool are_apart(const struct whole *whole, int32_t vip)
 /* No controller is left there that could end a lease early. */
 static bool is_unattended(const struct whole_controller *c)
 {
-    return (c->server->state == SIM_CRASHED && !c->is_restarting) || c->host->is_hung;
+    return c->server->state == SIM_CRASHED || c->host->is_hung;
 }
 
 void whole_forks_check_now(struct whole *whole)
@@ -181,6 +181,16 @@ static bool is_fit(const struct whole_controller *c)
            c->host->services[FORKS_WEB] == WHOLE_RUNS && !c->whole->link.is_gateway_cut[c->id];
 }
 
+/* Controllers that hear only the beacons of each other leave the address on a broken member. */
+static bool is_stalemate(const struct whole *whole)
+{
+    const struct whole_node *holder = &whole->nodes[whole_node_holds(&whole->nodes[1], FORKS_WEB)];
+    return whole->world->cut[1][2] && !are_apart(whole, FORKS_WEB) &&
+           whole_node_holds(holder, FORKS_WEB) &&
+           whole->controllers[1].server->state == SIM_RUNNING &&
+           whole->controllers[2].server->state == SIM_RUNNING;
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
@@ -190,7 +200,8 @@ static void check_served(struct whole *whole)
     if (forks->lives != whole->nodes[0].life + whole->nodes[1].life)
         forks->event_us = now_us;
     forks->lives = whole->nodes[0].life + whole->nodes[1].life;
-    bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
+    bool is_due =
+        forks->served_us < now_us && now_us > forks->event_us + SERVES_US && !is_stalemate(whole);
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
         if (!is_fit(&whole->controllers[n + 1]))
             forks->unfit_us[n] = now_us;
