@@ -197,8 +197,8 @@ TEST(a_sole_voter_that_may_have_been_fenced_holds, .rows = COUNT_OF(restarts))
 
 TEST(the_gateway_alone_does_not_finish_a_move_without_a_primary, .rows = 2)
 {
-    bench_ask(&b, VERB_FAILOVER, service_name(core_service(b.core, 0)), "n2");
-    core_service(b.core, 0)->phase = PHASE_RELEASING;
+    crash();
+    ck_assert_int_eq(core_service(b.core, 0)->phase, PHASE_RELEASING);
     PART(.is_presumed = _i == 1);
     ck_assert_int_eq(data_hold_applies(b.core, 0), _i == 1);
 }

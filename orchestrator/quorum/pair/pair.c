@@ -180,6 +180,21 @@ static void keep(struct quorum *q, uint64_t term)
     pair->is_reconnecting = false;
 }
 
+/* The node of a partner that returns may hold addresses for another history, until a line comes. */
+static void welcome_partner(struct quorum *q)
+{
+    struct pair *pair = &q->pair;
+    uint32_t peers, linked;
+    if (!q->is_leading || (!pair->misses_partner && engine_members(q->engine)->alone_wall_ms == 0))
+        return;
+    cluster_count_peers(q, &peers, &linked);
+    pair->is_reconnecting = pair->misses_partner && linked > 0;
+    pair->misses_partner = linked == 0;
+    if (pair->is_reconnecting)
+        peers_send_lead(q);
+    pair->is_reconnecting = false;
+}
+
 void pair_work(struct quorum *q)
 {
     struct engine_status status;
@@ -188,6 +203,7 @@ void pair_work(struct quorum *q)
     if ((!may_keep && !pair_fence_lacks_vote(m, q->controller)) || q->is_leading ||
         q->resignation.has_given_up) {
         stop_keeping(q);
+        welcome_partner(q);
         return;
     }
     engine_status(q->engine, &status);

@@ -64,6 +64,7 @@ struct pair {
     uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */
     Ephor__DroppedHistory *abandoned; /* the report of that history */
     Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
+    bool misses_partner;                 /* It went on alone, and has not been linked since. */
     bool was_accompanied;                /* It has not been the sole voter ever since its start. */
     int64_t rival_ms;                    /* when another history was last heard; 0: never */
     bool keeps_undo, is_undoing;         /* See store_undo for these three. */

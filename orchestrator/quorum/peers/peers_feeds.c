@@ -83,7 +83,6 @@ static void fill_pair(const struct quorum *q, Ephor__Lead *lead)
     if (q->pair.is_leaderless) {
         *lead = (Ephor__Lead)EPHOR__LEAD__INIT;
         lead->keeping = true;
-        lead->reconnect = q->pair.is_reconnecting;
         lead->term = q->pair.term;
         lead->leading = lead->term != 0 && lead->term == status.own_term;
         lead->confirmed_ms = now_mono_ms();
@@ -125,6 +124,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
     fill_pair(q, &lead);
+    lead.reconnect = q->pair.is_reconnecting;
     pair_beacons_limit_lead(q, &lead);
     lead.cluster = q->change_is_pending ? 0 : engine_members(q->engine)->cluster;
     lead.doubted = doubted_nodes(q, &lead.n_doubted);
