@@ -19,4 +19,5 @@ done
 ./whole --servers 2 --scenario gray --seed 61000107 || exit 1
 # An active/active service is measured again in the entry that moves its address.
 ./whole --servers 2 --seed 60125102457 || exit 1
+./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

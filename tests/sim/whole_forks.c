@@ -110,6 +110,7 @@ static void strike(struct whole_controller *c, enum fault fault)
         whole_node_drop(node, FORKS_WEB, "by hand");
     else
         set_network(c, fault, true);
+    c->whole->forks->was_stopped[node->index] |= c->stop_down_us != 0;
     if (fault == WEB || (fault == DISK && happens(c->whole, 50))) {
         node->services[FORKS_WEB] = WHOLE_DEAD;
         node->is_broken[FORKS_WEB] = fault == DISK || happens(c->whole, 50);

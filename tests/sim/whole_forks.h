@@ -21,7 +21,8 @@ struct whole_forks {
     uint64_t takeovers;
 
     /* These last until the pair is formed again. */
-    bool accepts_loss[FORKS_MACHINES]; /* A person has said so on this machine. */
+    bool accepts_loss[FORKS_MACHINES]; /* A person has said so here; or see note_unaware. */
+    bool was_stopped[FORKS_MACHINES];  /* The last run of its controller has ended in order. */
     bool was_split;
 
     bool has_chosen;                  /* A person has chosen between the copies. */

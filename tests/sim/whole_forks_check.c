@@ -191,6 +191,15 @@ static bool is_stalemate(const struct whole *whole)
            whole->controllers[2].server->state == SIM_RUNNING;
 }
 
+/* WAIT-OUT: by this log, a holder that is out of reach has the long lease of an orderly stop. */
+static bool awaits_stop_lease(const struct whole_controller *c)
+{
+    const struct vip *vip =
+        whole_controller_is_usable(c) ? core_vip(whole_machine_of(c)->core, FORKS_WEB) : NULL;
+    return vip != NULL && vip->phase == VIP_RELEASING &&
+           vip->granted_lease_ms >= WHOLE_STOP_LEASE_S * 1000;
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
@@ -203,7 +212,7 @@ static void check_served(struct whole *whole)
     bool is_due =
         forks->served_us < now_us && now_us > forks->event_us + SERVES_US && !is_stalemate(whole);
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
-        if (!is_fit(&whole->controllers[n + 1]))
+        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[n + 1]))
             forks->unfit_us[n] = now_us;
         if (is_due && now_us > forks->unfit_us[n] + SERVES_US)
             sim_broken(whole->world, "ACTS-IF-POSSIBLE",
@@ -219,12 +228,26 @@ static bool is_reunited(struct whole *whole)
            !data_hold_applies(whole_machine_of(whole_leader(whole))->core, FORKS_DATABASE);
 }
 
+/* SECURITY.md assumes that this does not follow a split link: a sole voter that is off has no
+ * reason to suspect a power-off, and serves its primary after the boot. Neither copy may be lost.
+ */
+static void note_unaware(const struct whole_controller *c)
+{
+    struct whole_forks *forks = c->whole->forks;
+    int32_t n = c->host->index;
+    forks->was_stopped[n] &= c->server->state == SIM_CRASHED || c->stop_down_us != 0;
+    if (forks->was_split && c->host->is_down && whole_members_is_alone(c))
+        forks->accepts_loss[n] |= forks->was_stopped[n] || !c->whole->profile.has_fences;
+}
+
 static void on_look(struct whole_call *call)
 {
     struct whole *whole = call->whole;
     struct whole_forks *forks = whole->forks;
     if (forks->tie_breaker == FORKS_BEACONS)
         check_served(whole);
+    note_unaware(&whole->controllers[1]);
+    note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
         forks->accepts_loss[0] = forks->accepts_loss[1] = forks->was_split = false;
     whole_forks_watch(whole);
