@@ -73,7 +73,7 @@ static bool is_holder(const struct actor_node *node)
  * services would leave a holder that is about to answer. */
 static bool lets_holder_go_first(const struct actor_node *node)
 {
-    bool has_returned = !node->was_reachable && node->reported_text[0] != '\0';
+    bool has_returned = node->down_since_ms != 0; /* It has been reported before. */
     if (!has_returned || node->duty != DUTY_ADDRESSES || is_holder(node) ||
         now_mono_ms() - node->since_ms >= HOLDER_FIRST_MS)
         return false;
