@@ -157,6 +157,16 @@ TEST(a_holder_that_shuts_down_returns_its_long_lease)
     ck_assert(!vip_may_have_stop_lease(b.core, vip));
 }
 
+TEST(a_new_leader_grants_a_long_lease_only_when_the_holder_has_answered, .rows = 2)
+{
+    const struct vip *vip = core_vip(b.core, 0);
+    bench_leader(&b, 1);
+    stop_last_controller();
+    ck_assert(vip_awaits_stop_lease(b.core, vip, STOP_MS));
+    bench_reach(&b, "n1", _i == 1);
+    ck_assert_int_eq(vip_may_have_stop_lease(b.core, vip), _i == 1);
+}
+
 TEST(a_wait_for_a_long_lease_counts_down_between_entries)
 {
     char text[LINE_SIZE];

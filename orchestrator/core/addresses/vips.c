@@ -50,14 +50,22 @@ static uint32_t usual_lease_ms(const struct core *core, const struct vip *vip, b
     return lease_ms;
 }
 
-/* A holder that shuts down has no use for a long lease, which the next leader would wait out. */
+/* The next leader would wait out a long lease. A holder that shuts down has no use for one, and a
+ * holder that has not answered this leader yet may have failed together with the previous one. */
+static bool may_get_stop_lease(const struct core *core, const struct vip *vip)
+{
+    const struct node *node = core_node(core, vip->holder);
+    return !shutdown_has_begun(node) &&
+           (core->rules < RULES_ALONE || node->answered_ms >= core->leads_ms ||
+            vip->granted_lease_ms >= controllers_stop_lease_ms(core));
+}
+
 static uint32_t lease_for(const struct core *core, const struct vip *vip, bool guards)
 {
     if (vip->is_kept)
         return 0;
     uint32_t lease_ms = usual_lease_ms(core, vip, guards);
-    uint32_t stop_ms =
-        shutdown_has_begun(core_node(core, vip->holder)) ? 0 : controllers_stop_lease_ms(core);
+    uint32_t stop_ms = may_get_stop_lease(core, vip) ? controllers_stop_lease_ms(core) : 0;
     return stop_ms > lease_ms ? stop_ms : lease_ms;
 }
 

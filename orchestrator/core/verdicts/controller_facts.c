@@ -346,6 +346,16 @@ static void note_login(struct core *core, int32_t i, uint32_t seat, enum reach r
         evidence_expire_node(core, i, false);
 }
 
+/* A new leader reports each node with a duty again, when it has answered. */
+static void note_answer(struct core *core, int32_t i, const struct fact *f, struct effects *effects)
+{
+    if (core->rules >= RULES_ALONE && core_node(core, i)->answered_ms < core->leads_ms) {
+        core_node(core, i)->answered_ms = core->leads_ms;
+        stale_node(core, i);
+    }
+    shutdown_apply(core, i, f->reach.is_leaving, effects);
+}
+
 void controllers_apply_reach(struct core *core, const struct fact *f, struct effects *effects)
 {
     uint32_t seat = f->reach.controller;
@@ -379,7 +389,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
         stale_held(core, i); /* Whether it keeps them may change while it stays unreachable. */
     }
     if (seat == core->leader && reach == REACH_UP)
-        shutdown_apply(core, i, f->reach.is_leaving, effects);
+        note_answer(core, i, f, effects);
     partners_apply_reach(core, i, seat, f, effects);
     if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
         profile_is_selected(core)) {
