@@ -141,9 +141,10 @@ static enum holder_need answer(struct holder *holder)
         else if (lease->is_foreign && !lease->is_here)
             report_foreign(holder, lease);
         forgets |= lease->guard_change != GUARD_STAYS;
-        if (!lease->is_here || !holder_probe_has_ended(holder, lease))
+        /* A result that no acquisition waits for must not stand in for a later probe. */
+        if ((!lease->is_here && lease->probes_first) || !holder_probe_has_ended(holder, lease))
             continue;
-        if (lease->probe.mac[0] != '\0')
+        if (lease->is_here && lease->probe.mac[0] != '\0')
             holder_say(holder, "contested %s %s", lease->word, lease->probe.mac);
         lease->probe = (struct probe){.due_ms = 0};
     }
