@@ -94,6 +94,14 @@ static void restore(struct quorum *q, const char *name)
         log_warning("repair", "%s is missing on %s: restoring it without a leader", name, node);
 }
 
+/* Two keepers that outbid each other would use up their budgets before a probe has ended. */
+static void refund_restore(struct repair *repair)
+{
+    struct budget *times = &repair->times;
+    if (repair->is_open && repair->vip[0] != '\0' && times->count > 1)
+        memmove(times->at_ms, times->at_ms + 1, --times->count * sizeof(times->at_ms[0]));
+}
+
 void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
 {
     struct repairs *r = &q->repairs;
@@ -106,7 +114,10 @@ void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
         struct repair *repair = &r->log.list[i];
         if (!repair->is_open || repair->vip[0] == '\0')
             continue;
-        repair->is_open = is_listed(heard->missing_vips, heard->n_missing_vips, repair->vip);
+        bool is_missing = is_listed(heard->missing_vips, heard->n_missing_vips, repair->vip);
+        if (!is_missing && !obeys(r, repair->node))
+            refund_restore(repair);
+        repair->is_open = is_missing;
         has_ended |= !repair->is_open;
     }
     for (size_t i = 0; i < heard->n_missing_vips; i++)
@@ -245,6 +256,7 @@ static void begin_term(struct quorum *q, uint64_t term)
     struct repairs *r = &q->repairs;
     bool was_open = false;
     for (size_t i = 0; i < r->log.count; i++) {
+        refund_restore(&r->log.list[i]);
         was_open |= r->log.list[i].is_open;
         r->log.list[i].is_open = false;
     }
