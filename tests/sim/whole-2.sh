@@ -19,5 +19,9 @@ done
 ./whole --servers 2 --scenario gray --seed 61000107 || exit 1
 # An active/active service is measured again in the entry that moves its address.
 ./whole --servers 2 --seed 60125102457 || exit 1
+# Two keepers interrupt each other's probes; a node has the result of an earlier probe.
+for seed in 16577 17064; do
+    ./whole --servers 2 --scenario forks --seed $seed || exit 1
+done
 ./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -191,13 +191,13 @@ static bool is_stalemate(const struct whole *whole)
            whole->controllers[2].server->state == SIM_RUNNING;
 }
 
-/* WAIT-OUT: by this log, a holder that is out of reach has the long lease of an orderly stop. */
+/* WAIT-OUT: by this log, a holder that is out of reach may have the long lease of an orderly stop.
+ */
 static bool awaits_stop_lease(const struct whole_controller *c)
 {
     const struct vip *vip =
         whole_controller_is_usable(c) ? core_vip(whole_machine_of(c)->core, FORKS_WEB) : NULL;
-    return vip != NULL && vip->phase == VIP_RELEASING &&
-           vip->granted_lease_ms >= WHOLE_STOP_LEASE_S * 1000;
+    return vip != NULL && vip->phase == VIP_RELEASING && vip->wait_ms >= WHOLE_STOP_LEASE_S * 1000;
 }
 
 static void check_served(struct whole *whole)
