@@ -181,12 +181,12 @@ static bool is_fit(const struct whole_controller *c)
            c->host->services[FORKS_WEB] == WHOLE_RUNS && !c->whole->link.is_gateway_cut[c->id];
 }
 
-/* Controllers that hear only the beacons of each other leave the address on a broken member. */
+/* Controllers that hear only the beacons of each other cannot move away from a broken member. */
 static bool is_stalemate(const struct whole *whole)
 {
-    const struct whole_node *holder = &whole->nodes[whole_node_holds(&whole->nodes[1], FORKS_WEB)];
-    return whole->world->cut[1][2] && !are_apart(whole, FORKS_WEB) &&
-           whole_node_holds(holder, FORKS_WEB) &&
+    bool is_broken = whole->nodes[0].services[FORKS_WEB] != WHOLE_RUNS ||
+                     whole->nodes[1].services[FORKS_WEB] != WHOLE_RUNS;
+    return whole->world->cut[1][2] && !are_apart(whole, FORKS_WEB) && is_broken &&
            whole->controllers[1].server->state == SIM_RUNNING &&
            whole->controllers[2].server->state == SIM_RUNNING;
 }
