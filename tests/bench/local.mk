@@ -44,7 +44,7 @@ bench-failsafe: all
 	  $${BENCH_BRIEF:+--brief} $${PARTS:-}
 
 # What clients and receivers notice in the situations of tests/situations/table.py, compared with Keepalived and with
-# a fixed address; needs root and an idle machine; 10 minutes. Only some: ROWS="weather duplicate-vip" TOOLS=ephor.
+# a fixed address; needs root and an idle machine. Only some: ROWS="weather duplicate-vip" TOOLS=ephor.
 FAST_TESTS += tests/situations/test_scores.py
 .PHONY: bench-situations
 bench-situations: all

@@ -316,8 +316,7 @@ class World:
         run(*self.in_network(node), "nft", "flush ruleset")
 
     def flush_addresses(self, node: str) -> None:
-        self.ip(node, "addr flush dev eth0")
-        self.ip(node, f"addr add {ADDRESSES[node]}/24 dev eth0")
+        self.ip(node, "addr flush dev eth0", f"addr add {ADDRESSES[node]}/24 dev eth0")
 
     def restart_interface(self, node: str) -> None:
         self.ip(node, "addr flush dev eth0", "link set eth0 down")
