@@ -100,11 +100,24 @@ int64_t replication_watch(struct core *core, int32_t service)
     return critical_ms(r) > core->at_ms ? critical_ms(r) : NEVER_MS;
 }
 
+/* The delay is for a standby that reconnects, which one on a lost node does not. */
+static bool has_lost_standbys(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct position *own = position_of(core, r, s->active);
+    uint32_t left = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        left += i != s->active && core_node_of(core, i)->reach != REACH_DOWN;
+    return core->rules >= RULES_ALONE && own->role == POSITION_PRIMARY && own->has_confirming &&
+           left < replication_count_required(r, own);
+}
+
 bool replication_takes_no_writes(const struct core *core, int32_t service)
 {
     const struct replication *r = replication_of(core, service);
     return r != NULL && shows_no_writes(core, r) &&
-           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(r)) || needs_old_primary(core, r));
+           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(r)) || needs_old_primary(core, r) ||
+            has_lost_standbys(core, r));
 }
 
 bool replication_is_read_only(const struct core *core, int32_t service)
