@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/verdicts/controllers.h"
 
 #include <stdarg.h>
@@ -307,10 +308,16 @@ static void next_for_network(const struct core *core, int32_t i, const char *whe
 static bool next_of_policy(const struct core *core, enum diagnosis_kind kind,
                            const struct concern *concern, char next[DIAGNOSIS_SIZE])
 {
+    struct decision hold;
     if (kind == DIAGNOSIS_PARENT)
         next_for_parent(core, concern, next);
     else if (kind == DIAGNOSIS_TAKEN)
         next_for_taken(core, concern, next);
+    else if (kind == DIAGNOSIS_NETWORK && is_not_acquired(core, concern) &&
+             data_hold_decides(core,
+                               core_vip(core, core_check(core, concern->check)->target)->service,
+                               NULL, &hold))
+        diagnose_add(next, "%s", hold.text);
     else if (kind == DIAGNOSIS_NETWORK && is_not_acquired(core, concern))
         diagnose_add(next,
                      "%s has not acquired the address, and 'ephorctl journal' shows why; a user "

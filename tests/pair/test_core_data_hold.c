@@ -99,6 +99,15 @@ TEST(an_accepted_loss_is_a_stake_and_outlasts_a_restart)
     ck_assert(!data_hold_applies(b.core, 0) && b.core->parting.stake == STAKE_PROMOTED);
 }
 
+TEST(an_accepted_loss_names_the_confirmation_that_is_still_needed, .rows = 2)
+{
+    core_node(b.core, 0)->fence_timeout_ms = 0;
+    PART(.is_stale = true);
+    bench_reach(&b, "n1", _i == 0);
+    CHANGE(HISTORY_ACCEPTED, .name = "ann");
+    ck_assert_has(b.effects.reply, _i == 0 ? "go on" : "ephorctl fence n1 --done");
+}
+
 TEST(a_service_without_data_is_not_held)
 {
     bench_close(&b);

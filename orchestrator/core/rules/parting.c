@@ -194,6 +194,20 @@ static void compare_dropped(struct core *core, const struct history_change *chan
             core_change_service(core, core_service(core, i))->is_contested = true;
 }
 
+/* Returns a node on which a service with data may still run, and that no device can switch off. */
+static const struct node *find_unfenced(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        int32_t active = core_service(core, i)->active;
+        if (active == NONE || !service_has_data(core, i))
+            continue;
+        const struct node *node = core_node_of(core, active);
+        if (node->reach == REACH_DOWN && node->fence_timeout_ms == 0 && node->fence != FENCE_DONE)
+            return node;
+    }
+    return NULL;
+}
+
 /* The member that this log takes for the primary may have been replaced, so serving it weighs as
  * much as a promotion. */
 static void accept_loss(struct core *core, const char *author, struct effects *effects)
@@ -215,7 +229,14 @@ static void accept_loss(struct core *core, const char *author, struct effects *e
     if (parting_concerns_data(core))
         raise_stake(p, STAKE_PROMOTED);
     end_hold(core, "an operator has accepted the loss", effects);
-    journal_reply(effects, true, "services with data go on from what this controller knows");
+    const struct node *node = find_unfenced(core);
+    if (node != NULL)
+        journal_reply(effects, true,
+                      "the loss is accepted, but a service may still run on %s: if that is off, "
+                      "also run 'ephorctl fence %s --done'",
+                      node->name, node->name);
+    else
+        journal_reply(effects, true, "services with data go on from what this controller knows");
 }
 
 void parting_apply(struct core *core, const struct history_change *change, struct effects *effects)
