@@ -46,6 +46,18 @@ static void step(struct machine *machine, const Ephor__Fact *fact, struct histor
     core_step(machine->core, &f, effects);
 }
 
+static void adopt_alerts(struct machine *machine, const Ephor__DroppedHistory *dropped)
+{
+    const Ephor__Snapshot snapshot = {.told = dropped->told, .n_told = dropped->n_told};
+    struct notifications other;
+    notifications_restore(&other, machine->core, &snapshot);
+    for (uint32_t i = 0; i < other.receiver_count; i++)
+        notifications_merge(&machine->notifications, &other.receivers[i]);
+    notifications_close(&other);
+    if (dropped->n_told > 0)
+        notifications_adopt(&machine->notifications, machine->policy);
+}
+
 /* Two histories that have served the same primary lose no write. Such a report is kept as cleared,
  * so that its author sees that it has arrived. */
 static void record_dropped(struct machine *machine, const Ephor__Fact *fact,
@@ -62,6 +74,8 @@ static void record_dropped(struct machine *machine, const Ephor__Fact *fact,
     dropped.wall_ms = fact->wall_ms;
     dropped.is_cleared =
         !dropped.has_changes && dropped.stake < (is_replaced ? STAKE_SERVED : STAKE_FENCED);
+    adopt_alerts(machine, &dropped);
+    dropped.n_told = 0;
     histories_add(&machine->dropped, &dropped);
     step(machine, fact,
          (struct history_change){

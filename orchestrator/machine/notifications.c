@@ -528,6 +528,24 @@ void notifications_report(struct notifications *notifications, const Ephor__Noti
         journal_told(m, effects);
 }
 
+void notifications_merge(struct notifications *notifications, const struct notified_receiver *other)
+{
+    struct notified_receiver *own = receiver_of(notifications, other->name);
+    if (own == NULL)
+        return;
+    own->number = other->number > own->number ? other->number : own->number;
+    for (uint32_t i = 0; i < other->count && own->count < TOLD_MAX; i++) {
+        bool is_there;
+        uint32_t count = own->count, place = place_of(own, other->problems[i].object, &is_there);
+        if (!is_there)
+            learn(own, place, other->problems[i].object, 0);
+        if (own->count == count)
+            continue;
+        own->problems[place] = other->problems[i];
+        own->problems[place].news_ms = 0; /* It is in the core time of the other history. */
+    }
+}
+
 static const Ephor__Receiver *find_receiver(const Ephor__Policy *policy, const char *name)
 {
     for (size_t i = 0; i < policy->n_receivers; i++)

@@ -120,6 +120,10 @@ void notifications_apply(struct notifications *notifications, const struct core 
 void notifications_report(struct notifications *notifications, const Ephor__Notification *told,
                           int64_t wall_ms, struct effects *effects);
 
+/* Adds the problems that another history has notified, so that their ends are notified, too. */
+void notifications_merge(struct notifications *notifications,
+                         const struct notified_receiver *other);
+
 /* The core or the time went on: what is over by itself ends. */
 void notifications_settle(struct notifications *notifications, const struct core *core,
                           int64_t at_ms, int64_t wall_ms, struct effects *effects);

@@ -1,5 +1,7 @@
 """With the gateway, either machine of a pair serves when the other one does not."""
+import json
 import subprocess
+from pathlib import Path
 from typing import Any
 
 from lab import wait_for
@@ -43,3 +45,27 @@ def beacons_alone_end_two_holders(lab: Any) -> None:
     set_filter(lab, False)
     await_pair(lab)
     lab.client_reaches(wait_for("the service is steady", cluster.held_by, 30))
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=50)
+def the_alerts_of_a_dropped_history_end(lab: Any) -> None:
+    def is_last_state(node: str, is_ok: bool) -> bool:
+        states = [item["state"] for line in told.read_text("utf-8").split("\n")[:-1]
+                  for item in json.loads(line)["items"] if item["object"] == node]
+        return bool(states) and (states[-1] == "ok") == is_ok
+    cluster, told = form(lab, GATEWAY), Path(lab.path("told"))
+    told.touch()
+    told.chmod(0o666)
+    receiver = f'after = "1s"; group_wait = "1s"; type = "command"; command = [ "/bin/sh", "-c", "grep . >>{told}" ];'
+    lab.edit_all(("checks : {", "receivers : { ops : { %s }; };\nchecks : {" % receiver))
+    cluster["c1"].ctl("config", "apply", "--yes")
+    switch_off(lab, 1)
+    wait_for("c2 has notified the failure of n1", lambda: is_last_state("n1", False) and any(
+        row["event"] == "notice" and "n1 " in row["text"] for row in cluster["c2"].journal()), 60)
+    switch_off(lab, 2)
+    switch_on(lab, 1)
+    lab.client_reaches("n1", 30)
+    switch_on(lab, 2)
+    cluster["c2"].in_log("the other one wins")
+    await_pair(lab)
+    wait_for("the recovery of n1 is notified", lambda: is_last_state("n1", True), 60)

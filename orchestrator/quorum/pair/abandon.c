@@ -91,7 +91,20 @@ static void collect_decision(void *data, const struct journal_row *row)
                               "%s %s: %s", row->event, row->object, row->text);
 }
 
-static Ephor__DroppedHistory *list_decisions(struct quorum *q)
+/* Returns how many are left, which fit into one entry of the log. */
+static size_t limit_alerts(const Ephor__Snapshot *alerts)
+{
+    enum { ALERTS_MAX = 1000 };
+    size_t count = 0;
+    for (size_t i = 0; i < alerts->n_told; i++) {
+        if (alerts->told[i]->n_problems > ALERTS_MAX - count)
+            alerts->told[i]->n_problems = ALERTS_MAX - count;
+        count += alerts->told[i]->n_problems;
+    }
+    return count;
+}
+
+static Ephor__DroppedHistory *make_report(struct quorum *q)
 {
     Ephor__DroppedHistory report = EPHOR__DROPPED_HISTORY__INIT;
     struct decisions all = {.first_index = q->pair.fork_index};
@@ -103,7 +116,15 @@ static Ephor__DroppedHistory *list_decisions(struct quorum *q)
     report.decisions = lines;
     for (uint32_t i = report.omitted; i < all.count; i++)
         lines[report.n_decisions++] = all.lines[i % DROPPED_DECISIONS_MAX];
-    return message_copy(&report);
+    Ephor__Snapshot alerts = EPHOR__SNAPSHOT__INIT;
+    if (notifications_to_snapshot(&q->machine.notifications, &alerts) &&
+        limit_alerts(&alerts) > 0) {
+        report.told = alerts.told;
+        report.n_told = alerts.n_told;
+    }
+    Ephor__DroppedHistory *copy = message_copy(&report);
+    notifications_free_snapshot(&alerts);
+    return copy;
 }
 
 /* The engine commits what is waiting when it closes, so the stakes are read only afterwards. Under
@@ -116,7 +137,7 @@ static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
     bool has_value = parting != NULL && (parting->stake != STAKE_NONE || has_changes(q, parting));
     if (has_value || core == NULL || core->rules < RULES_ALONE)
         dropped_file_name_copy(q->pair.state_dir, copy);
-    if (!has_value)
+    if (parting == NULL || (!has_value && report->n_told == 0))
         return ERR_OK;
     report->stake = parting->stake;
     report->was_serving = parting->is_serving;
@@ -166,7 +187,7 @@ void abandon_work(struct quorum *q)
     q->pair.rival_term = status.rival_term;
     q->pair.fork_index = parting != NULL ? parting->index : status.members_index;
     q->pair.keeps_undo = engine_members(q->engine)->uses_beacons;
-    q->pair.abandoned = list_decisions(q);
+    q->pair.abandoned = make_report(q);
     saved_controllers_save(q->pair.state_dir, engine_members(q->engine));
     process_restart(q->process);
 }

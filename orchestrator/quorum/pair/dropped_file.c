@@ -41,7 +41,8 @@ int dropped_file_prepare(const char *state_dir, const Ephor__DroppedHistories *l
 int dropped_file_load(const char *state_dir, bool is_log_empty, Ephor__DroppedHistories **list,
                       struct errbuf *e)
 {
-    static const struct file_kind kind = {.size_max = 1 << 20, .flags = FILE_BINARY | FILE_NO_LINK};
+    static const struct file_kind kind = {.size_max = 32 << 20,
+                                          .flags = FILE_BINARY | FILE_NO_LINK};
     struct paths paths;
     struct buf bytes;
     *list = NULL;
