@@ -66,6 +66,24 @@ TEST(it_gives_up_only_when_the_other_one_has_answered, .rows = COUNT_OF(offers))
     ck_assert_int_eq(sent.answered_ms, row->gives_up && !row->leads ? 77 : 0);
 }
 
+WRAPPED(engine_receive);
+
+static uint32_t last_sender;
+
+void __wrap_engine_receive(struct engine *engine, uint32_t from, const void *bytes, size_t size)
+{
+    (void)engine, (void)bytes, (void)size;
+    last_sender = from;
+}
+
+TEST(the_log_does_not_reach_a_controller_that_has_given_up, .rows = 2)
+{
+    last_sender = 0;
+    quorum.resignation.has_given_up = _i == 1;
+    cluster_receive_log(&quorum, 2, NULL, 0);
+    ck_assert_uint_eq(last_sender, _i == 1 ? 0 : 2);
+}
+
 static const struct consent {
     bool answers, takes_over;
     bool has_bad_disk, has_given_up, is_stopping, has_old_rules, is_no_pair, reaches_less;

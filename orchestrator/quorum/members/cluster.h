@@ -22,6 +22,9 @@ void cluster_watch(struct quorum *quorum);
 /* The log says who is in the cluster. */
 void cluster_on_members(struct quorum *quorum, const Ephor__Membership *members);
 
+/* Passes a message to the engine, unless votes_may_exchange forbids it. */
+void cluster_receive_log(struct quorum *quorum, uint32_t from, const uint8_t *bytes, size_t size);
+
 /* A leader's duties; called when something may have come of them, and at each beat. */
 void cluster_work(struct quorum *quorum);
 

@@ -55,6 +55,14 @@ static void note_heard(struct quorum *q, uint32_t id)
         q->heard_ms[seat] = now_mono_ms();
 }
 
+void cluster_receive_log(struct quorum *q, uint32_t from, const uint8_t *bytes, size_t size)
+{
+    if (!votes_may_exchange(q, from))
+        return;
+    note_heard(q, from);
+    engine_receive(q->engine, from, bytes, size);
+}
+
 static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const uint8_t *bytes,
                      size_t size)
 {
@@ -62,9 +70,7 @@ static void on_frame(void *data, uint32_t from, enum mesh_channel channel, const
     if (channel == MESH_WATCH) {
         observers_on_frame(q->observers, from, bytes, size);
     } else if (channel == MESH_LOG) {
-        if (votes_may_exchange(q, from))
-            note_heard(q, from);
-        engine_receive(q->engine, from, bytes, size);
+        cluster_receive_log(q, from, bytes, size);
         leader_change_look(q);
     } else {
         on_talk(q, from, bytes, size);
