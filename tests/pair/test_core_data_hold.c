@@ -91,12 +91,20 @@ TEST(test_rule_46_holds_until_the_reunion_or_an_accepted_loss, .rows = 2)
     ck_assert_uint_ne(bench_order(&b, ORDER_DEMOTE, "n1"), 0);
 }
 
-TEST(an_accepted_loss_is_a_stake_and_outlasts_a_restart)
+TEST(an_accepted_loss_outlasts_a_restart)
 {
     PART(.is_stale = true);
     CHANGE(HISTORY_ACCEPTED, .name = "ann");
     PART(.is_stale = true, .run = 1);
-    ck_assert(!data_hold_applies(b.core, 0) && b.core->parting.stake == STAKE_PROMOTED);
+    ck_assert(!data_hold_applies(b.core, 0) && b.core->parting.is_accepted);
+}
+
+TEST(an_accepted_loss_needs_a_choice_only_if_the_primaries_differ, .rows = 2)
+{
+    PART(.is_stale = true);
+    CHANGE(HISTORY_ACCEPTED, .name = "ann");
+    CHANGE(HISTORY_DROPPED, .stake = _i == 0 ? STAKE_SERVED : STAKE_PROMOTED, .was_serving = true);
+    ck_assert_int_eq(data_hold_applies(b.core, 0), _i == 1);
 }
 
 TEST(an_accepted_loss_names_the_confirmation_that_is_still_needed, .rows = 2)

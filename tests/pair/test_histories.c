@@ -47,6 +47,13 @@ TEST(data_outweighs_changes_which_outweigh_standing_in)
     }
 }
 
+TEST(an_accepted_loss_weighs_as_much_as_a_promotion)
+{
+    lead_alone(true);
+    quorum.machine.core->parting = (struct parting){.partner = 2, .index = 9, .is_accepted = true};
+    ck_assert_uint_eq(takeover_weight(&quorum), WEIGHT_STAND_IN + STAKE_PROMOTED * WEIGHT_STAKE);
+}
+
 TEST(before_its_first_fact_a_sole_voter_holds_data_and_claims_no_weight)
 {
     lead_alone(false);

@@ -208,8 +208,6 @@ static const struct node *find_unfenced(const struct core *core)
     return NULL;
 }
 
-/* The member that this log takes for the primary may have been replaced, so serving it weighs as
- * much as a promotion. */
 static void accept_loss(struct core *core, const char *author, struct effects *effects)
 {
     struct parting *p = &core->parting;
@@ -224,10 +222,8 @@ static void accept_loss(struct core *core, const char *author, struct effects *e
                 "accepted the loss of what the other controller may have decided");
     for (uint32_t i = 0; i < core->shape.replications; i++)
         replication_at(core, i)->is_unwatched = false;
-    p->is_accepted = true;
+    p->is_accepted |= parting_concerns_data(core);
     p->is_presumed = false;
-    if (parting_concerns_data(core))
-        raise_stake(p, STAKE_PROMOTED);
     end_hold(core, "an operator has accepted the loss", effects);
     const struct node *node = find_unfenced(core);
     if (node != NULL)

@@ -26,6 +26,13 @@ static const struct parting *find_own_parting(const struct quorum *q)
     return has_parted ? &core->parting : NULL;
 }
 
+/* After an accepted loss, this log may serve a primary that the other one has replaced. For that
+ * one it is like a promotion. */
+static uint32_t stake_of(const struct parting *parting)
+{
+    return parting->is_accepted ? STAKE_PROMOTED : parting->stake;
+}
+
 static bool has_changes(const struct quorum *q, const struct parting *parting)
 {
     return quorum_newest(q)->changed_index >= parting->index;
@@ -43,7 +50,7 @@ uint32_t takeover_weight(const struct quorum *q)
                       : m->alone_wall_ms != 0 ? WEIGHT_SOLE_VOTER
                                               : WEIGHT_VOTER;
     if (parting != NULL)
-        weight += parting->stake * (uint32_t)WEIGHT_STAKE +
+        weight += stake_of(parting) * (uint32_t)WEIGHT_STAKE +
                   (has_changes(q, parting) ? WEIGHT_CHANGES : 0);
     return weight;
 }
@@ -134,12 +141,13 @@ static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
     const struct parting *parting = find_own_parting(q);
     const struct core *core = quorum_newest(q)->core;
     Ephor__DroppedHistory *report = q->pair.abandoned;
-    bool has_value = parting != NULL && (parting->stake != STAKE_NONE || has_changes(q, parting));
+    bool has_value =
+        parting != NULL && (stake_of(parting) != STAKE_NONE || has_changes(q, parting));
     if (has_value || core == NULL || core->rules < RULES_ALONE)
         dropped_file_name_copy(q->pair.state_dir, copy);
     if (parting == NULL || (!has_value && report->n_told == 0))
         return ERR_OK;
-    report->stake = parting->stake;
+    report->stake = stake_of(parting);
     report->was_serving = parting->is_serving;
     report->has_changes = has_changes(q, parting);
     message_set_text(&report->file, copy);
