@@ -26,7 +26,7 @@ def write_as_primary(lab: Any, n: int) -> None:
     database.sql(lab, n, f"INSERT INTO t VALUES ({n})")
 
 
-def leave_the_stale_one_alone(lab: Any) -> Any:
+def boot_the_stale_one(lab: Any) -> Any:
     """Only n2, which is off, has row 2."""
     database.set_up_postgres(lab, nodes=(1, 2))
     database.sql(lab, 1, "CREATE TABLE t (id bigint)")
@@ -40,6 +40,11 @@ def leave_the_stale_one_alone(lab: Any) -> Any:
     write_as_primary(lab, 2)
     switch_off(lab, 2)
     boot(lab, 1)
+    return c1
+
+
+def leave_the_stale_one_alone(lab: Any) -> Any:
+    c1 = boot_the_stale_one(lab)
     claim("--accept-loss" in take_over(c1), "the takeover does not mention the data")
     wait_for("the hold is critical", lambda: problems_of(c1).get("data of web", {}).get("state") == "critical", 30)
     stays("the stale primary gets no address", lambda: not lab.has_address(1), LONGER_THAN_A_LEASE_S)
@@ -70,3 +75,16 @@ def a_person_chooses_between_the_primaries_of_a_pair(lab: Any) -> None:
     stays("each copy keeps its row", lambda: rows(lab) == [["1"], ["2"]], LONGER_THAN_A_LEASE_S)
     c1.ctl("failover", "web", "--to", "n2", "--accept-loss", "--yes")
     wait_for("n1 follows n2", lambda: rows(lab) == [["2"], ["2"]] and lab.has_address(2), PATIENCE_S, 0.5)
+
+
+@scenario(tier="slow", controllers=2, settle=False, settings=HASTY, edits=EDITS, needs=("psql",), seconds=45)
+def a_recovered_controller_holds_a_stale_primary(lab: Any) -> None:
+    c1 = boot_the_stale_one(lab)
+    c1.stop()
+    lab.cluster.offline("cluster", "recover", "--yes", "--state-dir", f"{c1.home}/state")
+    lab.lab("power", 1, "off")  # The node forgets the old cluster.
+    boot(lab, 1)
+    wait_for("the hold is critical", lambda: problems_of(c1).get("data of web", {}).get("state") == "critical", 30)
+    stays("the stale primary gets no address", lambda: not lab.has_address(1), LONGER_THAN_A_LEASE_S)
+    c1.ctl("cluster", "takeover", "--accept-loss", "--yes")
+    write_as_primary(lab, 1)

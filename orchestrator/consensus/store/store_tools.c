@@ -282,6 +282,16 @@ static int members_of(struct store *store, Ephor__Membership **members, struct e
     return err;
 }
 
+static bool had_partners(const Ephor__Membership *before, uint32_t controller)
+{
+    for (size_t i = 0; before != NULL && i < before->n_members; i++)
+        if (before->members[i]->id != controller &&
+            before->members[i]->wanted == EPHOR__MEMBER_KIND__VOTER)
+            return true;
+    return false;
+}
+
+/* The stale generation holds services with data, which the other members may have moved. */
 static int write_alone(struct store *store, const Ephor__Membership *before, uint32_t controller,
                        const char *author, int64_t wall_ms, struct errbuf *e)
 {
@@ -290,6 +300,7 @@ static int write_alone(struct store *store, const Ephor__Membership *before, uin
     Ephor__Membership m = EPHOR__MEMBERSHIP__INIT;
     Ephor__ClusterMember self = EPHOR__CLUSTER_MEMBER__INIT;
     Ephor__ClusterMember *members[1] = {&self};
+    Ephor__Generation stale = EPHOR__GENERATION__INIT, *generations[1] = {&stale};
     uint8_t bytes[1024];
     char text[256];
     bool is_unknown;
@@ -308,6 +319,12 @@ static int write_alone(struct store *store, const Ephor__Membership *before, uin
     }
     if (getrandom(&m.cluster, sizeof(m.cluster), 0) != (ssize_t)sizeof(m.cluster))
         return err_set(e, ERR_IO, "no random numbers are available");
+    stale.id = m.cluster;
+    stale.origin = EPHOR__ORIGIN__ORIGIN_STALE;
+    stale.voters = &controller;
+    stale.n_voters = 1;
+    m.generations = generations;
+    m.n_generations = had_partners(before, controller) ? 1 : 0;
     if (ephor__membership__get_packed_size(&m) > sizeof(bytes))
         return err_set(e, ERR_LIMIT, "the entry of the member is too long");
     struct store_entry entry = {.index = state->last_index + 1,

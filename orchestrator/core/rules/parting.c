@@ -145,7 +145,7 @@ static bool is_between_primaries(const struct core *core)
 static void part(struct core *core, const struct history_change *change)
 {
     struct parting *p = &core->parting;
-    if (!is_seat(change->controller) || !is_seat(change->partner))
+    if (!is_seat(change->controller) || change->partner > CONTROLLERS_MAX)
         return;
     const struct controller_state *own = &core->controllers[change->controller - 1];
     bool is_new = p->generation != change->generation, is_new_run = own->run != change->run;

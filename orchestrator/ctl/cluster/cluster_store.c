@@ -155,6 +155,9 @@ int cluster_recover(const struct ctl *ctl)
     puts("Done. Start ephord. It is a new cluster now, so hand each node over to it:\n'ephorctl "
          "status' names the command. Then add the other controllers again.\nObservers are "
          "rejected, too: remove them and add them again.");
+    if (before != NULL && before->n_members > 1)
+        puts("Services with data are not started or moved until 'ephorctl cluster "
+             "takeover\n--accept-loss', because the others may have known of newer data.");
     if (before != NULL && (before->fences || before->gateway[0] != '\0'))
         puts("The tie-breaker is kept; 'ephorctl cluster status' shows it.");
     ephor__membership__free_unpacked(before, NULL);

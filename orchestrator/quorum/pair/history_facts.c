@@ -48,9 +48,17 @@ static uint32_t find_absent_partner(const struct quorum *q)
     return 0;
 }
 
+/* 'cluster recover' begins a new lineage, and leaves no partner that could return. */
+static bool is_newly_recovered(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    return m->n_generations == 1 && has_rules(q) &&
+           q->machine.core->parting.generation != m->generations[0]->id;
+}
+
 bool history_facts_are_pending(const struct quorum *q)
 {
-    return q->machine.term != q->term && find_absent_partner(q) != 0;
+    return (q->machine.term != q->term && find_absent_partner(q) != 0) || is_newly_recovered(q);
 }
 
 static void on_parted(void *data, int err, uint64_t index)
@@ -96,8 +104,8 @@ void history_facts_part(struct quorum *q, bool is_new_term)
 {
     Ephor__Parting parting = EPHOR__PARTING__INIT;
     struct engine_status status;
-    parting.partner = q->is_leading ? find_absent_partner(q) : 0;
-    if (parting.partner == 0)
+    parting.partner = find_absent_partner(q);
+    if (!q->is_leading || (parting.partner == 0 && !is_newly_recovered(q)))
         return;
     const Ephor__Generation *generation = lineage_newest(engine_members(q->engine));
     const struct parting *known = &q->machine.core->parting;
