@@ -132,9 +132,9 @@ static bool skips_commits(const Ephor__Generation *common, struct branch own, st
 static struct branch branch_from(const struct claim *claim, size_t first)
 {
     const Ephor__Lineage *l = claim->lineage;
-    return first >= l->n_generations ? (struct branch){.controller = claim->controller}
-                                     : (struct branch){claim->controller, l->generations + first,
-                                                       l->n_generations - first};
+    if (first >= l->n_generations)
+        return (struct branch){.controller = claim->controller};
+    return (struct branch){claim->controller, l->generations + first, l->n_generations - first};
 }
 
 /* Returns the place behind a generation, or 0. A log without any is still in generation 0. */

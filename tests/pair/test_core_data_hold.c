@@ -113,7 +113,7 @@ TEST(an_accepted_loss_names_the_confirmation_that_is_still_needed, .rows = 2)
     PART(.is_stale = true);
     bench_reach(&b, "n1", _i == 0);
     CHANGE(HISTORY_ACCEPTED, .name = "ann");
-    ck_assert_has(b.effects.reply, _i == 0 ? "go on" : "ephorctl fence n1 --done");
+    ck_assert_ptr_nonnull(strstr(b.effects.reply, _i == 0 ? "go on" : "ephorctl fence n1 --done"));
 }
 
 TEST(a_service_without_data_is_not_held)

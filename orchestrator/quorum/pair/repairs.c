@@ -146,7 +146,9 @@ static void restart(struct quorum *q, const struct keeper *keeper, int32_t check
     const struct service *s = core_service(core, m->service);
     const char *node = core_node(core, m->node)->name;
     struct repair *repair = repair_log_find(&r->log, "", service_name(s), node);
-    struct budget own = repair == NULL ? (struct budget){.count = 0} : repair->times;
+    struct budget own = {.count = 0};
+    if (repair != NULL)
+        own = repair->times;
     int64_t now_ms = now_mono_ms();
     for (uint32_t i = 0; i < own.count; i++)
         own.at_ms[i] += keeper->at_ms - now_ms;
