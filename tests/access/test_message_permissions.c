@@ -75,8 +75,9 @@ static bool may_propose(Ephor__Role role, Ephor__Caller *caller, Ephor__Fact *fa
 }
 
 #define TOKEN(text) (&(Ephor__Caller){.token = (char *)(uintptr_t)(text)})
-#define CHECKER \
-    EPHOR__ROLE__CHECKER, "checker_state hosts_returned link_probed relayed_results", "opinions"
+#define CHECKER           \
+    EPHOR__ROLE__CHECKER, \
+        "checker_state failed_checks hosts_returned link_probed relayed_results", "opinions"
 #define ACTOR \
     EPHOR__ROLE__ACTOR, "lead_heard login_result", "outcome reach ready positions roll_report"
 #define STATUS(messages, facts) \

@@ -109,8 +109,8 @@ TEST(an_accepted_loss_needs_a_choice_only_if_the_primaries_differ, .rows = 2)
 
 TEST(an_accepted_loss_names_the_confirmation_that_is_still_needed, .rows = 2)
 {
-    core_node(b.core, 0)->fence_timeout_ms = 0;
     PART(.is_stale = true);
+    core_node(b.core, 0)->fence_timeout_ms = 0;
     bench_reach(&b, "n1", _i == 0);
     CHANGE(HISTORY_ACCEPTED, .name = "ann");
     ck_assert_ptr_nonnull(strstr(b.effects.reply, _i == 0 ? "go on" : "ephorctl fence n1 --done"));
