@@ -16,6 +16,7 @@ libexplorer_a_SOURCES = \
 	tests/explorer/world.c tests/explorer/world.h \
 	orchestrator/core/state/adopt.c orchestrator/core/rules/common_cause.c orchestrator/core/verdicts/controllers.c \
 	orchestrator/core/rules/budget.c \
+	orchestrator/core/rules/data_choice.c orchestrator/core/rules/data_hold.c orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/better_member.c orchestrator/core/verdicts/partial.c \
 	orchestrator/core/core.c orchestrator/core/verdicts/check_news.c \
 	orchestrator/core/rules/decide.c orchestrator/core/rules/decide_allowed.c orchestrator/core/rules/decide_member.c orchestrator/diagnosis/diagnose.c \
