@@ -23,11 +23,14 @@ static bool may_campaign(const struct raft *raft)
 
 /* ---- candidates */
 
-static void ask(struct raft *raft, struct raft_update *update, enum raft_message_type type)
+/* Asks only that voter, or all of them if `only` is 0. */
+static void ask(struct raft *raft, struct raft_update *update, enum raft_message_type type,
+                uint32_t only)
 {
     const struct raft_membership *members = &raft->config.membership;
     for (uint32_t i = 0; i < members->count; i++) {
-        if (!membership_votes(members, i) || members->members[i].id == raft->params.id)
+        if (!membership_votes(members, i) || members->members[i].id == raft->params.id ||
+            (only != 0 && members->members[i].id != only))
             continue;
         struct raft_message *m = update_message(raft, update, type, members->members[i].id);
         if (m == NULL)
@@ -62,7 +65,7 @@ static void campaign(struct raft *raft, struct raft_update *update, bool is_tran
     raft->is_transfer = is_transfer;
     update_hard(raft, update);
     election_arm(raft);
-    ask(raft, update, RAFT_VOTE);
+    ask(raft, update, RAFT_VOTE, 0);
 }
 
 static bool has_quorum(const struct raft *raft)
@@ -116,7 +119,7 @@ void election_tick(struct raft *raft, struct raft_update *update)
     raft->votes = 0;
     raft->is_transfer = false;
     election_arm(raft);
-    ask(raft, update, RAFT_PREVOTE);
+    ask(raft, update, RAFT_PREVOTE, 0);
     count_vote_of(raft, update, raft->params.id);
 }
 
@@ -234,7 +237,7 @@ void election_on_prevote(struct raft *raft, struct raft_update *update,
     if (granted && m->from < raft->params.id)
         election_follow(raft, update, raft->term, 0);
     else if (!is_complete(raft, m)) /* That server cannot win, but it is reachable now. */
-        ask(raft, update, RAFT_PREVOTE);
+        ask(raft, update, RAFT_PREVOTE, m->from);
 }
 
 /* m->term is this server's term by now. */
