@@ -434,7 +434,8 @@ static int open_despite_full_disk(const char *path, sqlite3 **db, struct errbuf 
 {
     int err = open_database(path, NULL, db, e);
     if (err != ERR_OK ||
-        sqlite3_exec(*db, "PRAGMA schema_version", NULL, NULL, NULL) != SQLITE_IOERR_SHMSIZE)
+        sqlite3_exec(*db, "PRAGMA schema_version", NULL, NULL, NULL) != SQLITE_IOERR_SHMSIZE ||
+        (sqlite3_system_errno(*db) != ENOSPC && sqlite3_system_errno(*db) != EDQUOT))
         return err;
     log_warning("store",
                 "the disk of %s is full: free some space; backups of the log fail until ephord "
