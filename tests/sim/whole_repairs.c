@@ -5,6 +5,7 @@
 #include "tests/sim/whole_check.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { WRITE_US = 30000, REPAIRED_MS = 8000 };
@@ -71,7 +72,7 @@ static void check_stored(const struct whole_controller *c, const struct whole_no
     bool is_stored = false;
     for (size_t i = 0; i < all->n_repairs; i++) {
         const char *name = kind == 'v' ? all->repairs[i]->vip : all->repairs[i]->service;
-        is_stored |= name[0] == kind && name[1] == '1' + number &&
+        is_stored |= name[0] == kind && strtol(name + 1, NULL, 10) == number + 1 &&
                      strcmp(all->repairs[i]->node, node->name) == 0;
     }
     ephor__repairs__free_unpacked(all, NULL);
@@ -94,12 +95,27 @@ static bool has_data(const struct whole *whole, int32_t service)
     return whole->profile.is_active_only[service] || whole->profile.has_roles[service];
 }
 
+static int32_t find_crowd_vip(const struct whole_node *node, const char *word)
+{
+    char address[ADDRESS_SIZE];
+    for (int32_t vip = 0; vip < node->whole->profile.crowd_vips; vip++) {
+        kernel_address_text(&node->kernel, vip + 1, address);
+        if (strncmp(word, address, strlen(address)) == 0 && word[strlen(address)] == '@')
+            return vip;
+    }
+    return NONE;
+}
+
 /* After a takeover that it has missed, a keeper relies on the probe alone, as SECURITY.md says. */
 void whole_repairs_check_hold(struct whole_controller *c, const struct whole_node *node,
                               uint64_t epoch, const char *line)
 {
     struct whole *whole = c->whole;
     for (const char *word = line; (word = strpbrk(word, "+^")) != NULL; word++) {
+        if (whole->crowd != NULL) {
+            check_stored(c, node, 'v', find_crowd_vip(node, word + 1));
+            continue;
+        }
         int32_t vip = whole_vip_of(whole, word + 1);
         check_stored(c, node, 'v', vip);
         if (is_superseded(c) && word[-1] == '?' && !has_data(whole, vip % whole->profile.services))
