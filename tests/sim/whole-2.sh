@@ -23,5 +23,7 @@ done
 for seed in 16577 17064; do
     ./whole --servers 2 --scenario forks --seed $seed || exit 1
 done
+# The leadership changes just when the tie-breaker is set.
+./whole --servers 2 --scenario forks --seed 62001114 || exit 1
 ./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -161,6 +161,16 @@ static void set_tie_breaker(struct whole *whole)
     request(whole_leader(whole), &r);
 }
 
+/* A request is refused while the leadership changes, and an operator would repeat it. */
+static bool lacks_tie_breaker(struct whole *whole)
+{
+    const struct whole_controller *leader = whole_leader(whole);
+    if (leader == NULL || whole->forks->tie_breaker == FORKS_NO_TIE_BREAKER)
+        return false;
+    const Ephor__Membership *m = engine_members(((struct quorum *)leader->quorum.data)->engine);
+    return !m->fences && m->gateway[0] == '\0';
+}
+
 static void take_over(struct whole_controller *c)
 {
     Ephor__ClusterRequest r = EPHOR__CLUSTER_REQUEST__INIT;
@@ -317,8 +327,10 @@ void whole_forks_run(struct whole *whole)
     }
     either(whole)->set_ms = between(whole, -CLOCK_OFF_MS, CLOCK_OFF_MS);
     run_for(whole, 1500);
-    set_tie_breaker(whole);
-    whole_get_well(whole);
+    for (int tries = 0; tries == 0 || (tries < 3 && lacks_tie_breaker(whole)); tries++) {
+        set_tie_breaker(whole);
+        whole_get_well(whole);
+    }
     note_event(either(whole), "the tie-breaker is", names[whole->forks->tie_breaker]);
     whole_forks_watch(whole);
     open_history(whole);
