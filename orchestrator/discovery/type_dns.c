@@ -125,6 +125,7 @@ struct client {
     struct stream *stream; /* NULL: it is not connected */
     struct timer *deadline;
     bool is_late;
+    bool has_unresolved_host;
     uint8_t query[NS_INT16SZ + NS_PACKETSZ]; /* begins with its length (RFC 1035, 4.2.2) */
     struct target *target;                   /* whose addresses it asks for, or NULL */
     bool is_waiting;
@@ -226,6 +227,7 @@ static void resolve_hosts(struct client *client)
         if (target->host != NULL && !target_is_in_networks(target) &&
             query(client, target->host, ns_t_a, target) == ERR_OK && !target_is_in_networks(target))
             query(client, target->host, ns_t_aaaa, target);
+        client->has_unresolved_host |= target->host != NULL && target->rank == 0;
         target->host = NULL;
     }
 }
@@ -240,7 +242,7 @@ static int read_server(struct client *client, int64_t timeout_ms)
     int err = ERR_OK;
     targets_close(&reading->targets);
     targets_init(&reading->targets, reading->source);
-    client->is_late = false;
+    client->is_late = client->has_unresolved_host = false;
     timer_start(client->deadline, timeout_ms, 0);
     for (const char *at = source_param(reading->source, "names", "");
          err == ERR_OK && *at != '\0';) {
@@ -253,6 +255,18 @@ static int read_server(struct client *client, int64_t timeout_ms)
     if (err == ERR_OK)
         resolve_hosts(client);
     disconnect(client);
+    return err;
+}
+
+/* A host may leave the zone between its SRV record and its address. It would count as listed and
+ * raise an alarm, so the list is read once more if there is time for that. */
+static int read_settled(struct client *client, int64_t timeout_ms)
+{
+    int64_t before_ms = reading_remaining_ms(client->reading);
+    int err = read_server(client, timeout_ms);
+    int64_t used_ms = before_ms - reading_remaining_ms(client->reading);
+    if (err == ERR_OK && client->has_unresolved_host && used_ms < timeout_ms / 2)
+        err = read_server(client, timeout_ms - used_ms);
     return err;
 }
 
@@ -283,7 +297,7 @@ int source_read_dns(struct reading *reading, struct errbuf *e)
     int count = server != NULL ? 1 : client.resolver.nscount;
     for (int i = 0; i < count && err != ERR_OK; i++) {
         choose_server(&client, server, i);
-        err = read_server(&client, reading_remaining_ms(reading) / (count - i));
+        err = read_settled(&client, reading_remaining_ms(reading) / (count - i));
     }
     timer_free(client.deadline);
     res_nclose(&client.resolver);

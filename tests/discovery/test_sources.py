@@ -7,6 +7,8 @@ import os
 import re
 import shutil
 import socket
+import socketserver
+import struct
 import subprocess
 import sys
 import threading
@@ -90,6 +92,28 @@ class Lists(Source):
             "web-192-0-2-1": ("192.0.2.1", 22)})
         self.assertEqual(self.targets["web-localhost"]["labels"], {"rack_row": "a_b", "cores": "4"})
         self.fails(FILE, r"(?s)cores=4.*discover\.web\.networks.*5 listed, 1 refused")
+
+    def test_a_host_leaves_the_zone_during_a_reading(self):
+        hosts = [b"\1a\0", b"\1b\0"]
+
+        class Zone(socketserver.StreamRequestHandler):
+            def handle(self):
+                while query := self.rfile.read(int.from_bytes(self.rfile.read(2))):
+                    name, kind = query[12:-4], query[-3]
+                    if kind == 33:  # SRV
+                        records = [struct.pack("!3H", 0, 0, 80) + host for host in hosts]
+                        del hosts[1:]
+                    else:
+                        records = [socket.inet_aton("10.0.0.1")] if name in hosts else []
+                    answer = query[:2] + struct.pack("!5H", 0x8400, 1, len(records), 0, 0) + query[12:]
+                    answer += b"".join(query[12:] + struct.pack("!IH", 5, len(data)) + data for data in records)
+                    self.wfile.write(len(answer).to_bytes(2) + answer)
+
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), Zone))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        source = f'type = "dns"; server = "127.0.0.1:{server.server_address[1]}"; names = [ "web.test" ];'
+        self.assertEqual(self.read(source), {"web-a-80": ("10.0.0.1", 80)})
 
     def test_similar_names_stay_apart_in_any_order(self):
         groups = [{"targets": [f"10.0.0.{i}"], "labels": {"ephor_name": name}}
