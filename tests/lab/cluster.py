@@ -190,7 +190,8 @@ class Cluster:
         try:
             wait_for("c1 leads", self["c1"].leads)
         except Late as error:  # Benchmarks keep no logs.
-            raise Late(f"{error}; its log ends with: {self['c1'].log()[-600:]!r}") from error
+            raise Late(f"{error}; exit status {self['c1'].process.poll()}; "
+                       f"its log ends with: {self['c1'].log()[-600:]!r}") from error
         wait_for("c1 has a policy", lambda: self["c1"].json("status").get("cluster", {}).get("policy_index"))
         for controller in self.all[1:]:
             self.add(controller.name).start()

@@ -8,6 +8,7 @@ import subprocess
 import threading
 import time
 
+from harness.web import request
 from lab import Failed, Late, claim, claim_kept, in_time, no_lapse, stays, wait_for
 from scenario import scenario
 
@@ -401,8 +402,9 @@ def a_slow_follower_gets_a_snapshot(lab):
 
     def ask():
         for _ in range(20):
-            leader.ctl("pause", check=False)
-            leader.ctl("resume", check=False)
+            for verb in ("pause", "resume"):  # Thousands of starts of ephorctl would take over a minute.
+                request(os.path.join(leader.home, "ctl.sock"), f"/api/v1/{verb}", "{}",
+                        Content_Type="application/json")
 
     def is_compacted():
         workers = [threading.Thread(target=ask) for _ in range(4)]
