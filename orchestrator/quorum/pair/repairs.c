@@ -51,7 +51,8 @@ static uint64_t find_term(const struct quorum *q)
 static bool has_stalled(const struct quorum *q)
 {
     bool has_gateway = engine_members(q->engine)->gateway[0] != '\0';
-    return now_mono_ms() - q->repairs.beat_ms > (has_gateway ? 3 * q->fresh_ms / 2 : HANG_MS);
+    return now_mono_ms() - q->repairs.beat_ms >
+           (has_gateway ? gateway_gap_max_ms(q->fresh_ms) : HANG_MS);
 }
 
 /* A message may arrive before the beat that notices a change. */
@@ -247,8 +248,7 @@ static void note_contact(struct quorum *q)
     if (!q->pair.fence.has_met || has_stalled(q) ||
         (q->pair.is_leaderless && takeover_may_be_stale(q)))
         r->is_current = false;
-    else if (status.proven_ms != 0 && now_mono_ms() - status.proven_ms < q->fresh_ms &&
-             q->machine.term == status.term)
+    else if (status.proven_ms != 0 && pair_gateway_has_contact(q, &status))
         r->is_current = true;
 }
 
