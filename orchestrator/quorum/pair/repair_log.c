@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/pair/repair_log.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/proto/envelope.h"
@@ -33,6 +34,11 @@ static struct repair *append(struct repair_log *log, const char *vip, const char
         return NULL;
     log->list = list;
     struct repair *r = &list[log->count++];
+    if (log->count == RECORDS_MAX)
+        log_error("repair",
+                  "no more than %d objects are repaired without a leader: start the other "
+                  "controller, or run 'ephorctl cluster takeover'",
+                  RECORDS_MAX);
     *r = (struct repair){.count = 0};
     text_copy(r->vip, sizeof(r->vip), vip);
     text_copy(r->service, sizeof(r->service), service);
