@@ -1,5 +1,5 @@
-/* What a controller keeps beside its log if there may be two histories: the journal, and the
- * reports of what it has dropped. Here it also abandons its log, as store_abandon does. */
+/* What a controller keeps in addition to its log if there may be two histories: the journal, and
+ * the reports of what it has dropped. Here it also abandons its log, as store_abandon does. */
 #include "orchestrator/consensus/store/store.h"
 #include "orchestrator/quorum/pair/dropped_file.h"
 #include "tests/sim/whole.h"

@@ -518,7 +518,7 @@ void process_restart(struct process *process)
     if (process->whole->world->may_fork || q->resignation.has_given_up)
         whole_controller_restart_quorum(process->controller);
     else
-        sim_broken(process->whole->world, "CONTRACT", "%u wants to begin anew",
+        sim_broken(process->whole->world, "CONTRACT", "%u wants to restart",
                    process->controller->id);
 }
 

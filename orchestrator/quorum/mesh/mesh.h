@@ -63,7 +63,7 @@ int mesh_listen(struct mesh *mesh, int fd, struct errbuf *e);
 void mesh_use(struct mesh *mesh, struct tls_identity *identity);
 void mesh_set_cluster(struct mesh *mesh, uint64_t cluster);
 
-/* The way to this host works again. Its links are made anew now, because TCP has backed off. */
+/* The way to this host works again. Its links are reopened now, because TCP has backed off. */
 void mesh_hurry(struct mesh *mesh, const char *host);
 
 /* Link to these and to nobody else. is_hint: they come from a file, not from the log, and may be

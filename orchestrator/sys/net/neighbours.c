@@ -95,8 +95,8 @@ static void on_readable(void *data, int events)
 
 /* ---------------------------------------------------------------- sockets */
 
-/* Only replies to this machine, and beacons. It hears nothing until it is bound, which is after the
- * filter. */
+/* Only replies to this machine, and beacons. It receives nothing until it is bound, which is after
+ * the filter. */
 static int open_v4(int segment)
 {
     struct sock_filter rules[] = {
