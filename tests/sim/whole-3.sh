@@ -7,6 +7,8 @@
 ./whole --servers 3 --scenario databases --seed 12282005104 || exit 1
 # A paused standby goes on with its rejoin to a former primary.
 ./whole --servers 3 --scenario databases --seed 77122900316 || exit 1
+# The old timeouts of two returning controllers arrive before and after a new result.
+./whole --servers 3 --scenario votes --seed 72400034 || exit 1
 ./whole --servers 3 --scenario discovery --seeds 30 || exit 1
 ./whole --servers 3 --scenario health --seeds $((51 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 3 --scenario gray --seeds $((40 / ${SEEDS_DIVISOR:-1})) || exit 1

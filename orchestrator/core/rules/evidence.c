@@ -86,11 +86,15 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
     /* Rules 40 and 43 read the causes, too, also those of a member that has become UNKNOWN. */
     if (m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN)
         stale_service(core, m->service);
-    if (is_stale(core, m) && !core_member_more(core, m)->was_restarted &&
-        (is_repeated || has_recovered)) {
-        core_change_member(core, m)->stale_until_ms = 0;
-        core_change_member(core, m)->was_cut_off = false;
-    }
+    if (!is_stale(core, m) || core_member_more(core, m)->was_restarted ||
+        (!is_repeated && !has_recovered))
+        return;
+    struct member_more *more = core_change_member(core, m);
+    /* Another controller's timeout from the time of the cut may still be on its way. */
+    more->was_cut_off &= !is_repeated && has_several_sources(core, m);
+    int64_t until_ms = more->was_cut_off ? core->at_ms + LATE_OPINION_MS : 0;
+    if (until_ms < more->stale_until_ms)
+        more->stale_until_ms = until_ms;
 }
 
 /* A verdict may also change without a new opinion, when a controller no longer counts. */
