@@ -206,6 +206,7 @@ OTHER_UNITS = \
 	test_strangers \
 	test_talk \
 	test_tcp \
+	test_tcp_prompt \
 	test_zookeeper
 
 test_client_cert_CPPFLAGS = $(AM_CPPFLAGS)
@@ -479,6 +480,7 @@ test_systemd_SOURCES = tests/unit/test_systemd.c
 test_talk_SOURCES = tests/unit/test_talk.c
 test_tcp_SOURCES = tests/unit/test_tcp.c
 test_serving_SOURCES = tests/health/test_serving.c
+test_tcp_prompt_SOURCES = tests/unit/test_tcp_prompt.c
 test_text_SOURCES = tests/unit/test_text.c
 test_timeline_SOURCES = tests/unit/test_timeline.c tests/ctl/stage_policy.c
 test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c

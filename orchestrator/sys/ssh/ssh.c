@@ -6,6 +6,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/net/address_search.h"
+#include "orchestrator/sys/net/tcp_prompt.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh/host_certificate.h"
 #include "orchestrator/sys/ssh/ssh_channels.h"
@@ -290,13 +291,10 @@ static void on_deadline(void *data)
 static void open_socket(struct ssh *ssh)
 {
     const struct sockaddr *address = (const struct sockaddr *)&ssh->address;
-    const int on = 1;
     char text[ERR_TEXT_SIZE];
     ssh->fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (ssh->fd >= 0) /* 160 ms a command with Nagle's algorithm, 3 ms without */
-        setsockopt(ssh->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (ssh->fd >= 0) /* A lost line is repeated every 200 ms, six times, before TCP backs off. */
-        setsockopt(ssh->fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &on, sizeof(on));
+    if (ssh->fd >= 0)
+        tcp_make_prompt(ssh->fd);
     if (ssh->fd < 0 ||
         (connect(ssh->fd, address, ssh->address_size) != 0 && errno != EINPROGRESS)) {
         text_format(text, sizeof(text), "cannot connect to %s port %u: %s", ssh->host, ssh->port,
