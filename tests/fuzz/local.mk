@@ -6,6 +6,7 @@ FUZZ_TARGETS = \
 	fuzz_archive \
 	fuzz_conf \
 	fuzz_discovery \
+	fuzz_dropped \
 	fuzz_etcd \
 	fuzz_hold \
 	fuzz_holder \
@@ -53,6 +54,9 @@ fuzz_archive_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=150
 fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_MAIN)
 fuzz_conf_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_SEEDS='"$(abs_top_srcdir)/tests/conf"'
 fuzz_discovery_SOURCES = tests/fuzz/fuzz_discovery.c $(FUZZ_MAIN)
+fuzz_dropped_SOURCES = tests/fuzz/fuzz_dropped.c $(FUZZ_MAIN)
+fuzz_dropped_CFLAGS = $(WITH_LITERALS)
+fuzz_dropped_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=1000
 fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c $(FUZZ_MAIN)
 fuzz_hold_SOURCES = tests/fuzz/fuzz_hold.c $(FUZZ_MAIN)
 fuzz_holder_SOURCES = tests/fuzz/fuzz_holder.c tests/sim/kernel.c $(FUZZ_MAIN)

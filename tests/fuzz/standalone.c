@@ -67,7 +67,8 @@ static void read_seeds(const char *dir)
     char path[512];
     int count = scandir(dir, &names, NULL, alphasort);
     for (int i = 0; i < count; i++) {
-        snprintf(path, sizeof(path), "%s/%s", dir, names[i]->d_name);
+        if (snprintf(path, sizeof(path), "%s/%s", dir, names[i]->d_name) >= (int)sizeof(path))
+            abort();
         if (names[i]->d_name[0] != '.' && seed_count < SEEDS_MAX &&
             read_input(path, &seeds[seed_count]) == 0)
             seed_count++;
