@@ -564,6 +564,41 @@ TEST(test_a_drain_does_not_stop_the_primary_for_stalled_standbys)
     ck_assert_str_eq(promoted(), "n3");
 }
 
+TEST(test_a_standby_has_not_stalled_while_the_first_write_is_on_its_way)
+{
+    begin(0, "primary 100", "standby 100", "standby 100");
+    report("primary 101", "standby 100", "standby 101");
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_DEMOTE, "n1");
+}
+
+TEST(test_readings_from_before_a_rejoin_do_not_refuse_a_switchover, .rows = 2)
+{
+    struct member_position late[] = {
+        {.node = "n1", .position = "standby 100", .problem = "", .written = ""},
+        {.node = "n2", .position = "primary 105", .problem = "", .written = "primary 105"}};
+    begin(0, "primary 100", "standby 100", "standby 100");
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    confirm("standby 100", "standby 100", "standby 100");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    report("standby 100", "primary 105", "standby 100");
+    report("standby 100", "primary 105", "standby 100");
+    bench_wait(&b, 100);
+    bench_done(&b, ORDER_REJOIN, "n1");
+    bench_done(&b, ORDER_REJOIN, "n3");
+    restore_snapshot();
+    if (_i == 1)
+        bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                     .positions = {.controller = b.core->leader,
+                                                   .service = "web",
+                                                   .age_ms = 50,
+                                                   .members = late,
+                                                   .count = 2}});
+    bench_ask(&b, VERB_FAILOVER, "web", "n1");
+    bench_done(&b, ORDER_DEMOTE, "n2");
+}
+
 /* ---------------------------------------------------------------- replication.verify */
 
 TEST(test_a_flawed_setup_is_shown_and_other_members_are_preferred)

@@ -98,6 +98,10 @@ static void end_rejoin(struct core *core, int32_t member, const char *failure,
     journal_add(effects, failure == NULL ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_OUTCOME,
                 journal_member(core, member, name), "rejoin: %s%s",
                 failure == NULL ? "done" : "failed: ", failure == NULL ? "" : failure);
+    if (failure == NULL && r != NULL && core->rules >= RULES_HEALTH) {
+        replication_replica(core, r, member)->rejoined_ms = core->at_ms;
+        replication_replica(core, r, member)->is_stalled = false;
+    }
     if (failure == NULL) {
         verdict_ask(core, m->checks, effects);
     } else if (r != NULL && replication_replica(core, r, member)->rejoin_ms == 0) {

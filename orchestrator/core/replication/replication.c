@@ -256,11 +256,26 @@ static void compare_standby(const struct core *core, const struct replication *r
     const struct position *now = &replica->position;
     bool may_be_ahead =
         r->lost.is_known || (primary->has_confirming && primary->confirming < primary->synchronous);
-    replica->is_stalled = position_missing(before, now) == 0 && position_missing(now, &r->seen) > 0;
     if (position_missing(primary, now) == 0)
         memset(&replica->errant, 0, sizeof(replica->errant));
     else if (before->is_known && !may_be_ahead)
         position_find_surplus(before, primary, &replica->errant);
+}
+
+/* The first write after a quiet time may be on its way while the standby is read, so only older
+ * ones count. A rejoin that succeeded after the reading has shown that the standby follows. */
+static bool is_stalled(const struct core *core, const struct replication *r, int32_t member,
+                       int64_t read_ms, const struct position before[])
+{
+    const struct service *s = core_service(core, r->service);
+    const struct replica *replica = replication_replica(core, r, member);
+    const struct position *now = &replica->position;
+    if (position_missing(&before[member - s->member_first], now) > 0 ||
+        position_missing(now, &r->seen) == 0)
+        return false;
+    return core->rules < RULES_HEALTH ||
+           (read_ms >= replica->rejoined_ms &&
+            position_missing(now, &before[s->active - s->member_first]) > 0);
 }
 
 /* A round that began under the previous leader may be older than what that one has reported. */
@@ -278,9 +293,12 @@ static void compare_members(const struct core *core, struct replication *r, int6
     review_undated(core, r, now, read_ms, effects);
     note_loss(core, r, now, read_ms, effects);
     position_keep_common(&r->floor, now);
-    for (int32_t i = 0; i < s->member_count; i++)
-        if (s->member_first + i != s->active)
-            compare_standby(core, r, s->member_first + i, &before[i]);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (i == s->active)
+            continue;
+        replication_replica(core, r, i)->is_stalled = is_stalled(core, r, i, read_ms, before);
+        compare_standby(core, r, i, &before[i - s->member_first]);
+    }
 }
 
 static void apply_member(struct core *core, struct replication *r, const struct fact *f,

@@ -10,7 +10,8 @@ struct replica { /* the data of one member */
     char problem[TEXT_SIZE]; /* why the position is unknown */
     int64_t rejoin_ms;       /* when it has to follow the primary; 0: it need not */
     uint32_t rejoin_tries;   /* that failed in a row */
-    bool is_stalled;         /* it lags, and has not advanced since the previous report */
+    int64_t rejoined_ms;     /* when a rejoin last succeeded */
+    bool is_stalled;         /* it lagged in the previous report, and has not advanced since */
     struct position errant;  /* where it has writes of its own: position_find_surplus */
     char setup[LINE_SIZE];   /* what replication.verify has found; "": nothing */
 };

@@ -492,6 +492,8 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
         visit_bool(v, &replica->is_stalled);
         visit_position(v, &replica->errant);
         visit_text(v, replica->setup, sizeof(replica->setup));
+        if (v->version >= VERSION_HEALTH)
+            visit_time(v, &replica->rejoined_ms);
     }
 }
 
