@@ -116,6 +116,7 @@ def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     c2.start()
     wait_for("c2 has the tie-breaker",
              lambda: "The tie-breaker is the gateway 10.77.0.12." in c2.ctl("cluster", "status", check=False).stdout)
+    claim('retry = "150ms"' in c1.ctl("config", "show").stdout, "one controller alone would be slow to confirm")
 
 
 @scenario(tier="slow", controllers=2, settle=False, seconds=12)

@@ -15,7 +15,8 @@ from situations.world import ADDRESSES, APPLICATION, VIP, Contender, World
 POLICY = """
 nodes : {{ {nodes} }};
 checks : {{
-    http : {{ type = "http"; url = "http://$ADDRESS${port}/"; interval = "1s"; timeout = "2s"; slow = "1s"; }};
+    http : {{ type = "http"; url = "http://$ADDRESS${port}/"; interval = "1s";
+              timeout = "2s"; slow = "1s"; {retry}}};
     ping : {{ type = "icmp"; scope = "node"; apply = [ "*" ]; failover = false; interval = "5s"; }};
 }};
 vips : {{ web : {{ address = "{vip}"; interface = "eth0"; }}; }};
@@ -100,6 +101,7 @@ class Ephor(Contender):
             services=" ".join(f'{name} : {{ mode = "observe"; members = ( {{ node = "{host}"; }} ); '
                               'checks = [ "http" ]; };' for name, host in zip(row.services, row.servers)),
             restart=json.dumps([*APPLICATION, "/run/node", "restart"]), port="" if port == 80 else f":{port}",
+            retry='retry = "150ms"; ' if self.controllers == 2 else "",
             vip=VIP, receiver=ADDRESSES["cli"], pager_port=PAGER_PORT)
         for controller in self.cluster.all:
             path = pathlib.Path(controller.home, "ephor.conf")

@@ -110,7 +110,12 @@ static void put_guarding(const struct plan *plan, struct buf *out)
     } else {
         buf_format(out, "  tcp : { type = \"tcp\"; port = %s;", plan->check);
     }
-    buf_text(out, " interval = \"1s\"; timeout = \"2s\"; };\n};\n");
+    put_setting(out, "interval", "1s");
+    put_setting(out, "timeout", "2s");
+    /* Two controllers confirm a failure at once. The one that is left has to repeat its check. */
+    if (plan->controller_count == 2)
+        put_setting(out, "retry", "150ms");
+    buf_text(out, " };\n};\n");
     if (plan->vip[0] != '\0') {
         buf_format(
             out,
