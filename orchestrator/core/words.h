@@ -163,7 +163,7 @@ enum dependency_kind {
     X(FREE, "free", "no node may hold it")                                               \
     X(GRANTED, "granted", "a node was granted the address and has not confirmed it yet") \
     X(HELD, "held", "its holder confirmed that it has the address")                      \
-    X(LOST, "lost", "its holder reports that the address is missing; it is added again") \
+    X(LOST, "lost", "its holder reports that the address is missing")                    \
     X(RELEASING, "releasing", "its holder has to release it, or its lease expires")      \
     X(UNUSED, "unused", "it is not needed, because the service is not active in its site")
 

@@ -4,6 +4,7 @@ from typing import Any
 
 from lab import claim, stays, wait_for
 from pair import GATEWAY, await_pair, form, lead, never_lapsed, pair_of, served_by_n1, start_client
+from pair_alone import status_of
 from scenario import scenario
 
 
@@ -72,8 +73,7 @@ def a_hanging_disk_gives_way_only_to_one_that_works(lab: Any) -> None:
     lose_the_active_disk(lab, triggers[0])
 
 
-@scenario(tier="slow", controllers=3, settle=False, shell=(1, 2), seconds=35)
-def three_controllers_shrink_to_one_and_grow_back(lab: Any) -> None:
+def shrink_to_one_and_start_the_third(lab: Any) -> None:
     c1, c2, c3 = lab.cluster.all
     c1.move_to_node(1)
     lab.cluster.form()
@@ -87,6 +87,30 @@ def three_controllers_shrink_to_one_and_grow_back(lab: Any) -> None:
     wait_for("c3 is linked", lambda: c1.cluster()["members"][2]["connected"])
     served_by_n1(lab, "with a single voter")
     claim(voters(c1) == ["c1"] and len(voters(c3)) == 3, "c3 follows a history that c2 may dispute")
+
+
+@scenario(tier="slow", controllers=3, settle=False, seconds=35)
+def the_third_controller_replaces_a_partner_that_is_removed(lab: Any) -> None:
+    c1, _, c3 = lab.cluster.all
+    shrink_to_one_and_start_the_third(lab)
+    wait_for("c3 knows why it has no leader", lambda: "c1 leads without this controller while c2" in status_of(c3))
+    stays("c3 reports no lost quorum", lambda: "quorum" not in status_of(c3) and "hangs" not in str(c3.cluster()), 4)
+    wait_for("c1 names the remedy", lambda: "'ephorctl cluster remove c2' on c1" in status_of(c1))
+    c1.kill()
+    wait_for("c3 misses the leader", lambda: "No quorum" in status_of(c3))
+    c1.start()
+    wait_for("c1 leads again", c1.leads)
+    c1.ctl("cluster", "remove", "c2", "--yes")
+    wait_for("c1 and c3 are a pair", lambda: voters(c3) == ["c1", "c3"] and pair_of(c3), 30)
+    c1.kill()
+    lab.lab("break-service", 1)
+    lab.client_reaches("n2", 60)
+
+
+@scenario(tier="slow", controllers=3, settle=False, shell=(1, 2), seconds=35)
+def three_controllers_shrink_to_one_and_grow_back(lab: Any) -> None:
+    c1, c2, c3 = lab.cluster.all
+    shrink_to_one_and_start_the_third(lab)
     c2.start()
     wait_for("all vote again", lambda: len(voters(c1)) == 3 and c3.cluster()["leader"], 30)
     lab.cluster.agree()

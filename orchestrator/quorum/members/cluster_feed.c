@@ -3,11 +3,14 @@
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/connectivity_report.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/members/votes.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+enum { SILENT_ELECTIONS = 6 };
 
 static Ephor__Certificate *new_certificate(void)
 {
@@ -28,16 +31,25 @@ static Ephor__Certificate *feed_certificate(const struct mesh_certificate *shown
     return to;
 }
 
+/* Returns the sole voter that withholds its log from this controller, or 0. */
+static uint32_t find_left_out_by(const struct quorum *q, const struct engine_status *status)
+{
+    bool is_recent = now_mono_ms() - q->left_out.told_ms <= SILENT_ELECTIONS * q->fresh_ms;
+    bool has_leader =
+        q->is_leading || (status->leader != 0 && status->contact_ms >= q->left_out.told_ms);
+    return is_recent && !has_leader ? q->left_out.by : 0;
+}
+
 /* The kernel keeps the links of a controller that hangs or has lost its disk. A candidate asks all
  * voters regularly, and a sole voter would send heartbeats. */
 static bool is_silent(const struct quorum *q, const Ephor__ClusterMember *member)
 {
-    enum { SILENT_ELECTIONS = 6 };
     struct engine_status status;
     engine_status(q->engine, &status);
     bool expects = strstr(status.role, "candidate") != NULL || q->pair.is_leaderless ||
                    roster_voters(engine_members(q->engine)) == 1;
     return expects && status.leader == 0 && status.external == NULL && q->is_storage_ok &&
+           member->id != find_left_out_by(q, &status) &&
            member->kind != EPHOR__MEMBER_KIND__LEARNER && member->seat <= CONTROLLERS_MAX &&
            now_mono_ms() - q->heard_ms[member->seat] > SILENT_ELECTIONS * q->fresh_ms;
 }
@@ -142,6 +154,8 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
     if (q->mesh == NULL)
         return;
     takeover_feed(q, feed);
+    feed->left_out_by = find_left_out_by(q, &status);
+    feed->awaited_partner = feed->left_out_by != 0 ? q->left_out.partner : votes_find_awaited(q);
     feed_counts(q, feed);
     observers_feed(q->observers, feed);
     feed->certificate = new_certificate();

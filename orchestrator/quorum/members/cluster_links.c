@@ -45,6 +45,8 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         login_tests_on_result(q, from, talk->login_result);
     else if (talk->body_case == EPHOR__TALK__BODY_RESIGNATION)
         resignation_on_talk(q, from, talk->resignation);
+    else if (talk->body_case == EPHOR__TALK__BODY_AWAITS_PARTNER)
+        q->left_out = (struct left_out){from, talk->awaits_partner, now_mono_ms()};
     ephor__talk__free_unpacked(talk, NULL);
 }
 

@@ -2,7 +2,9 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
+#include "orchestrator/quorum/members/cluster.h"
 
 enum {
     CAUGHT_UP = 128, /* entries that a member may be behind when it gets its vote */
@@ -195,6 +197,13 @@ Ephor__Membership *votes_next_change(const struct quorum *q, char text[VOTES_TEX
     return mark_pair(q, true, 0);
 }
 
+uint32_t votes_find_awaited(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    const Ephor__ClusterMember *partner = roster_partner(m, q->controller);
+    return q->is_leading && m->alone_wall_ms != 0 && partner != NULL ? partner->id : 0;
+}
+
 /* The third of three gets the log only from the leader of a whole pair. It would otherwise store a
  * history that may be abandoned, and its campaigns would pass for signs of life of the partner. A
  * log that is being repaired has outdated members. */
@@ -209,4 +218,15 @@ bool votes_may_exchange(const struct quorum *q, uint32_t id)
         return true;
     engine_status(q->engine, &status);
     return status.lost_index != 0 || (m->alone_wall_ms == 0 && (!m->is_pair || q->is_leading));
+}
+
+void votes_tell_left_out(struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    uint32_t partner = votes_find_awaited(q);
+    if (partner == 0 || !q->is_storage_ok)
+        return;
+    for (size_t i = 0; i < m->n_members; i++)
+        if (m->members[i]->is_set_aside)
+            cluster_talk(q, m->members[i]->id, TALK_OF(AWAITS_PARTNER, awaits_partner, partner));
 }

@@ -23,7 +23,14 @@ static inline bool votes_is_entitled(const Ephor__ClusterMember *member)
     return member->wanted != EPHOR__MEMBER_KIND__LEARNER && !member->is_set_aside;
 }
 
+/* Returns the id of the partner without which this controller leads, or 0. */
+uint32_t votes_find_awaited(const struct quorum *q);
+
 /* Returns whether messages of the log may go to this member, and be accepted from it. */
 bool votes_may_exchange(const struct quorum *q, uint32_t id);
+
+/* A sole voter sends no log to the third of three, which would otherwise report a lost quorum and
+ * judge the services by an outdated state. This is called at each beat. */
+void votes_tell_left_out(struct quorum *q);
 
 #endif

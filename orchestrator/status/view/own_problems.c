@@ -98,12 +98,33 @@ static void find_certificate_problems(struct view *view)
     }
 }
 
+/* The third of three is back, but gets no vote from a sole voter. Returns whether that is so. */
+static bool add_left_out(struct view *view, uint32_t seat)
+{
+    const Ephor__FeedState *state = view->feed->state;
+    if (state == NULL || !state->leading || state->awaited_partner == 0)
+        return false;
+    const char *partner = quorum_loss_name(state, state->awaited_partner);
+    for (size_t i = 0; state->members != NULL && i < state->members->n_members; i++) {
+        const Ephor__ClusterMember *member = state->members->members[i];
+        if (member->seat != seat || !member->is_set_aside ||
+            !quorum_loss_reaches(view->feed, member->name))
+            continue;
+        view_add_note(view, STATE_WARNING, member->name,
+                      "it cannot take over while %s is away: start that controller, or run "
+                      "'ephorctl cluster remove %s' on %s",
+                      partner, partner, view->feed->controller_name);
+        return true;
+    }
+    return false;
+}
+
 static void find_controller_problems(struct view *view)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct controller_state *c = &view->core->controllers[seat - 1];
         char trouble[LINE_SIZE];
-        if (!c->is_member)
+        if (!c->is_member || add_left_out(view, seat))
             continue;
         struct diagnosis d;
         view_diagnose_controller(view, seat, &d);
@@ -234,14 +255,6 @@ uint32_t view_count_linked(const Ephor__FeedState *state)
     return linked;
 }
 
-static const char *name_of_member(const Ephor__FeedState *state, uint32_t id)
-{
-    for (size_t i = 0; state->members != NULL && i < state->members->n_members; i++)
-        if (state->members->members[i]->id == id)
-            return state->members->members[i]->name;
-    return _("a controller");
-}
-
 void findings_add_of_observer(struct view *view)
 {
     const Ephor__FeedState *state = view->feed->state;
@@ -250,7 +263,7 @@ void findings_add_of_observer(struct view *view)
     for (size_t i = 0; i < state->n_peers; i++)
         if (!state->peers[i]->connected)
             view_add_note(view, is_alone ? STATE_CRITICAL : STATE_WARNING,
-                          name_of_member(state, state->peers[i]->id), "it is not connected: %s",
+                          quorum_loss_name(state, state->peers[i]->id), "it is not connected: %s",
                           state->peers[i]->text);
     if (looks->policy_index == 0)
         view_add_note(view, STATE_UNKNOWN, "observer",

@@ -26,6 +26,14 @@ const Ephor__FeedPeer *quorum_loss_peer(const Ephor__FeedState *state, uint32_t 
     return NULL;
 }
 
+const char *quorum_loss_name(const Ephor__FeedState *state, uint32_t id)
+{
+    for (size_t i = 0; state->members != NULL && i < state->members->n_members; i++)
+        if (state->members->members[i]->id == id)
+            return state->members->members[i]->name;
+    return _("a controller");
+}
+
 static bool is_reached(const struct feed *feed, const Ephor__ClusterMember *member)
 {
     const Ephor__FeedPeer *peer = quorum_loss_peer(feed->state, member->id);
@@ -73,7 +81,7 @@ void quorum_loss_read(const struct feed *feed, struct quorum_loss *loss)
     }
     loss->needed = engine_of(feed) != NULL ? 1 : loss->voters / 2 + 1;
     if (!feed->is_fed || feed->leaderless_ms == 0 || state->looks != NULL ||
-        quorum_loss_is_removed(feed))
+        quorum_loss_is_removed(feed) || state->left_out_by != 0)
         return;
     loss->is_kept = state->keeping;
     loss->is_repaired = state->repairs;

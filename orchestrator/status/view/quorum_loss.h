@@ -34,6 +34,8 @@ bool quorum_loss_ends(const struct quorum_loss *loss, const struct vip *vip);
 const Ephor__FeedPeer *quorum_loss_peer(const Ephor__FeedState *state,
                                         uint32_t id); /* NULL: none */
 
+const char *quorum_loss_name(const Ephor__FeedState *state, uint32_t id); /* of a member */
+
 /* Does this controller reach the one of that name? True where it does not know. */
 bool quorum_loss_reaches(const struct feed *feed, const char *controller);
 

@@ -86,6 +86,12 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
         text_copy(text, ERR_TEXT_SIZE,
                   _("this controller was removed from the cluster: run 'systemctl disable --now "
                     "ephor' here"));
+    else if (feed->state != NULL && feed->state->left_out_by != 0)
+        text_format(
+            text, ERR_TEXT_SIZE,
+            _("%s leads without this controller while %s is away: run ephorctl on the leader"),
+            quorum_loss_name(feed->state, feed->state->left_out_by),
+            quorum_loss_name(feed->state, feed->state->awaited_partner));
     else if (!feed->is_fed)
         text_copy(text, ERR_TEXT_SIZE, _("the state is being read"));
     else if (feed->trouble[0] != '\0')
