@@ -292,6 +292,17 @@ TEST(a_member_with_writes_of_its_own_does_not_rejoin_unasked, .rows = 3)
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n1"), 0);
 }
 
+TEST(a_move_from_a_primary_that_served_in_the_other_history_loses_nothing, .rows = 2)
+{
+    PART();
+    crash();
+    CHANGE(HISTORY_DROPPED, .stake = STAKE_SERVED, .was_serving = _i == 1);
+    bench_done(&b, ORDER_RELEASE, "n1");
+    bench_wait(&b, replication_at(b.core, 0)->catch_up_ms);
+    confirm("standby a:105", "standby a:100", "standby a:99");
+    ck_assert_str_eq(promoted(), _i == 1 ? "n1" : "n2");
+}
+
 TEST(no_advice_overwrites_a_second_primary_that_has_more)
 {
     report("primary a:100", "primary a:90 b:500", "");

@@ -429,6 +429,20 @@ TEST(test_a_read_only_primary_is_critical_and_promoted_again, .rows = 2)
     ck_assert_int_eq(web()->verdict, STATE_OK);
 }
 
+/* n2 restarts as a standby before it was ever read as the primary. */
+TEST(test_writes_that_were_given_up_do_not_replace_a_read_only_primary)
+{
+    begin(0, "primary a:100", "standby a:100", "standby a:99");
+    crash();
+    confirm("", "standby a:100", "standby a:99");
+    bench_done(&b, ORDER_PROMOTE, "n2");
+    bench_done(&b, ORDER_REJOIN, "n3");
+    bench_wait(&b, 60000);
+    report("standby a:101", "standby a:100 b:105", "standby a:100");
+    bench_wait(&b, GRACE_MS);
+    ck_assert(bench_told(&b, EVENT_DECISION, "promote it again: to n2"));
+}
+
 /* The newer standby is seen before the demotion, or only after it. */
 TEST(test_a_read_only_primary_that_lacks_writes_is_replaced, .rows = 2)
 {

@@ -50,12 +50,16 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
  * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
  * until that includes a write of the new primary, so its final position has to agree as well:
- * otherwise each lacks something of the other, and a synchronous loss cannot be accepted. */
+ * otherwise each lacks something of the other, and a synchronous loss cannot be accepted. An
+ * asynchronous primary would be replaced by a former one that has yet to rejoin. */
 static bool is_witness(const struct judge *j, int32_t member)
 {
     struct position p;
     replication_drop_errant(j->core, j->r, member, &p);
-    if (j->core->rules >= RULES_DATA && j->r->synchronous > 0 && j->has_final &&
+    bool must_rejoin = j->core->rules >= RULES_ALONE &&
+                       (replication_replica(j->core, j->r, member)->rejoin_ms != 0 ||
+                        core_member(j->core, member)->step == STEP_REJOINING);
+    if (j->core->rules >= RULES_DATA && (j->r->synchronous > 0 || must_rejoin) && j->has_final &&
         position_has_diverged(&p, position_of(j, j->primary)))
         return false;
     return p.is_known && !position_has_diverged(&p, &j->r->seen) &&

@@ -178,13 +178,21 @@ static void reunite(struct core *core, const struct history_change *change, stru
     end_hold(core, "the other controller is back", effects);
 }
 
+static bool is_leaving_primary(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    return s->phase != PHASE_STEADY && s->from != NONE && s->from != s->target && !r->is_confirmed;
+}
+
 /* Even without a conflict, an asynchronous primary that had clients until it was switched off may
- * be further ahead than max_lag allows. */
+ * be further ahead than max_lag allows. One that has gone on serving has not failed, so a move away
+ * from it must lose nothing. */
 static void compare_dropped(struct core *core, const struct history_change *change)
 {
     for (uint32_t i = 0; i < core->shape.replications && change->stake != STAKE_NONE; i++) {
         struct replication *r = replication_at(core, i);
         r->had_rival |= r->synchronous == 0 && core->parting.stake == STAKE_PROMOTED;
+        r->is_planned |= r->synchronous == 0 && change->was_serving && is_leaving_primary(core, r);
     }
     if (!parting_conflicts(&core->parting, (enum stake)change->stake, change->was_serving))
         return;
