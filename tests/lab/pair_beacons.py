@@ -4,8 +4,8 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from lab import wait_for
-from pair import GATEWAY, await_pair, form, set_filter, switch_off, switch_on
+from lab import stays, wait_for
+from pair import GATEWAY, await_pair, form, lead, set_filter, switch_off, switch_on
 from scenario import scenario
 
 
@@ -69,3 +69,18 @@ def the_alerts_of_a_dropped_history_end(lab: Any) -> None:
     cluster["c2"].in_log("the other one wins")
     await_pair(lab)
     wait_for("the recovery of n1 is notified", lambda: is_last_state("n1", True), 60)
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
+def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> None:
+    cluster = form(lab, GATEWAY)
+    lead(lab, "c2")
+    nft = ["ip", "netns", "exec", lab.ns("n1"), "nft"]
+    subprocess.run([*nft, "table inet closed { chain in { type filter hook input priority -10; "
+                    "tcp dport 7473 drop; tcp sport 7473 drop; }; }"], check=True)
+    wait_for("neither leads", lambda: not any(c.leads() for c in cluster.all))
+    stays("nothing changes while it works", lambda: not any(c.leads() for c in cluster.all) and lab.has_address(1), 4)
+    lab.lab("break-service", 1)
+    lab.client_reaches("n2", 60)
+    subprocess.run([*nft, "delete table inet closed"], check=True)
+    await_pair(lab)

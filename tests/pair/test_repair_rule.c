@@ -131,3 +131,31 @@ TEST(restarts_without_a_leader_enter_the_journal_and_the_budget)
     ck_assert(bench_told(&b, EVENT_MEMBER, "n1 ordered its restart 3 times, last at 1970"));
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, 0))->restarts.count, 2);
 }
+
+static const struct stalemate {
+    bool gives_way;
+    int32_t own, other;
+    enum phase phase;
+    bool sees_failure, has_data;
+} stalemates[] = {
+    {false, 1, 0, .phase = PHASE_STEADY},
+    {true, 1, 0, .sees_failure = true},
+    {true, 1, 0, .sees_failure = true, .has_data = true},
+    {false, 0, 1, .sees_failure = true},
+    {false, NONE, 0, .sees_failure = true},
+    {false, 1, 0, .phase = PHASE_PREPARING},
+    {true, 1, 0, .phase = PHASE_RELEASING},
+    {true, 0, 1, .phase = PHASE_RELEASING},
+    {false, 0, NONE, .phase = PHASE_RELEASING},
+    {false, 1, 0, .phase = PHASE_RELEASING, .has_data = true},
+    {false, 1, 0, .phase = PHASE_VERIFYING},
+};
+
+TEST(only_a_keeper_with_nothing_to_lose_gives_way, .rows = COUNT_OF(stalemates))
+{
+    const struct stalemate *row = &stalemates[_i];
+    core_service(b.core, 0)->phase = (uint8_t)row->phase;
+    core_service(b.core, 0)->can_promote = row->has_data;
+    ck_assert_int_eq(repair_should_give_way(b.core, row->own, row->other, row->sees_failure),
+                     row->gives_way);
+}

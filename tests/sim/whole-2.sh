@@ -23,6 +23,12 @@ done
 for seed in 16577 17064; do
     ./whole --servers 2 --scenario forks --seed $seed || exit 1
 done
+# The loser of two histories leads at once; a sole voter without a disk meets its rival; a policy is committed
+# while its history is dropped; a stand-in has served the primary of an open move; a port is closed during a move;
+# a former primary seems newer than a read-only one; two sole voters have the same term.
+for seed in 81000080 81020501 81025538 81003287 81005535 81022176 81024251; do
+    ./whole --servers 2 --scenario forks --seed $seed || exit 1
+done
 # The leadership changes just when the tie-breaker is set.
 ./whole --servers 2 --scenario forks --seed 62001114 || exit 1
 ./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1

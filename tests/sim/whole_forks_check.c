@@ -200,6 +200,13 @@ static bool awaits_stop_lease(const struct whole_controller *c)
     return vip != NULL && vip->phase == VIP_RELEASING && vip->wait_ms >= WHOLE_STOP_LEASE_S * 1000;
 }
 
+/* NEVER-WORSE: the lines of a stale stand-in would take the address from this database. */
+static bool keeps_database_without_disk(const struct whole_controller *c)
+{
+    return c->server->disk.is_failing && whole_members_is_alone(c) &&
+           whole_node_holds(c->host, FORKS_DATABASE);
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
@@ -212,7 +219,8 @@ static void check_served(struct whole *whole)
     bool is_due =
         forks->served_us < now_us && now_us > forks->event_us + SERVES_US && !is_stalemate(whole);
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
-        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[n + 1]))
+        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[n + 1]) ||
+            keeps_database_without_disk(&whole->controllers[FORKS_MACHINES - n]))
             forks->unfit_us[n] = now_us;
         if (is_due && now_us > forks->unfit_us[n] + SERVES_US)
             sim_broken(whole->world, "ACTS-IF-POSSIBLE",

@@ -1,5 +1,6 @@
 /* Of two histories the lighter one is abandoned. Its controller keeps a copy of the log and a
  * report of what it drops, restarts, and receives the log of the winner. */
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/lineage.h"
@@ -11,6 +12,7 @@
 #include "orchestrator/quorum/pair/dropped_file.h"
 #include "orchestrator/quorum/quorum.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { WINNER_SILENCE_MS = 4000 }; /* A winner without a leader may yield for 3 s. */
@@ -82,20 +84,31 @@ static uint32_t find_claimed_weight(const struct quorum *q, const struct engine_
 
 /* ---------------------------------------------------------------- the report */
 
-struct decisions { /* It is a ring of the newest ones. */
-    uint64_t first_index;
-    uint32_t count;
-    char lines[DROPPED_DECISIONS_MAX][LINE_SIZE];
-};
-
-static void collect_decision(void *data, const struct journal_row *row)
+static bool is_decision(const struct journal_row *row)
 {
     static const enum event events[] = {EVENT_POLICY, EVENT_OPERATOR, EVENT_FENCE, EVENT_ORDER};
-    struct decisions *all = data;
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
-        if (row->index >= all->first_index && strcmp(row->event, event_name(events[i])) == 0)
-            text_format_words(all->lines[all->count++ % DROPPED_DECISIONS_MAX], LINE_SIZE,
-                              "%s %s: %s", row->event, row->object, row->text);
+        if (strcmp(row->event, event_name(events[i])) == 0)
+            return true;
+    return false;
+}
+
+void abandon_note_row(void *quorum, const struct journal_row *row)
+{
+    const struct pair *pair = &((struct quorum *)quorum)->pair;
+    Ephor__DroppedHistory *report = pair->abandoned;
+    char line[LINE_SIZE];
+    if (report == NULL || row->index < pair->fork_index || !is_decision(row))
+        return;
+    if (report->n_decisions == DROPPED_DECISIONS_MAX) {
+        free(report->decisions[0]);
+        memmove(report->decisions, report->decisions + 1, --report->n_decisions * sizeof(char *));
+        report->omitted++;
+    }
+    text_format_words(line, sizeof(line), "%s %s: %s", row->event, row->object, row->text);
+    char *copy = strdup(line);
+    PRE(copy != NULL);
+    report->decisions[report->n_decisions++] = copy;
 }
 
 /* Returns how many are left, which fit into one entry of the log. */
@@ -114,15 +127,8 @@ static size_t limit_alerts(const Ephor__Snapshot *alerts)
 static Ephor__DroppedHistory *make_report(struct quorum *q)
 {
     Ephor__DroppedHistory report = EPHOR__DROPPED_HISTORY__INIT;
-    struct decisions all = {.first_index = q->pair.fork_index};
-    char *lines[DROPPED_DECISIONS_MAX];
-    engine_journal_read(q->engine, STORE_JOURNAL_MAX, collect_decision, &all);
     report.id = q->proposals.run;
     report.controller = q->controller_name;
-    report.omitted = all.count > DROPPED_DECISIONS_MAX ? all.count - DROPPED_DECISIONS_MAX : 0;
-    report.decisions = lines;
-    for (uint32_t i = report.omitted; i < all.count; i++)
-        lines[report.n_decisions++] = all.lines[i % DROPPED_DECISIONS_MAX];
     Ephor__Snapshot alerts = EPHOR__SNAPSHOT__INIT;
     if (notifications_to_snapshot(&q->machine.notifications, &alerts) &&
         limit_alerts(&alerts) > 0) {
@@ -131,6 +137,8 @@ static Ephor__DroppedHistory *make_report(struct quorum *q)
     }
     Ephor__DroppedHistory *copy = message_copy(&report);
     notifications_free_snapshot(&alerts);
+    copy->decisions = calloc(DROPPED_DECISIONS_MAX, sizeof(char *));
+    PRE(copy->decisions != NULL);
     return copy;
 }
 
@@ -180,11 +188,21 @@ static void await_winner(struct quorum *q, const struct engine_status *status)
     }
 }
 
+/* The leases of the abandoned history go on while the winner's log arrives. This controller may
+ * lead right after that, and then has to probe like the winner. */
+static void expect_leftovers(struct pair *pair)
+{
+    pair->rival_ms = pair->beacons.view.doubted_ms = now_mono_ms();
+    pair->beacons.view.is_vacant = false;
+}
+
 void abandon_work(struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
     engine_set_weight(q->engine, find_claimed_weight(q, &status));
+    if (status.lost_index == 1)
+        expect_leftovers(&q->pair);
     if (q->pair.undo_since_ms != 0)
         await_winner(q, &status);
     if (status.rival_term == 0 || q->pair.rival_term != 0)
@@ -196,6 +214,7 @@ void abandon_work(struct quorum *q)
     q->pair.fork_index = parting != NULL ? parting->index : status.members_index;
     q->pair.keeps_undo = engine_members(q->engine)->uses_beacons;
     q->pair.abandoned = make_report(q);
+    engine_journal_read(q->engine, STORE_JOURNAL_MAX, abandon_note_row, q);
     saved_controllers_save(q->pair.state_dir, engine_members(q->engine));
     process_restart(q->process);
 }

@@ -185,7 +185,9 @@ static void welcome_partner(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     uint32_t peers, linked;
-    if (!q->is_leading || (!pair->misses_partner && engine_members(q->engine)->alone_wall_ms == 0))
+    bool sends_lines =
+        q->is_leading || q->last_lead.leading; /* A sole voter does without a disk. */
+    if (!sends_lines || (!pair->misses_partner && engine_members(q->engine)->alone_wall_ms == 0))
         return;
     cluster_count_peers(q, &peers, &linked);
     pair->is_reconnecting = pair->misses_partner && linked > 0;

@@ -16,6 +16,7 @@
 
 #include <limits.h>
 
+struct journal_row;
 struct quorum;
 
 struct pair_fence {
@@ -167,6 +168,9 @@ enum { /* A weight is one of the first four, plus what the history has at stake.
 
 /* Of two histories, the one with the greater weight wins, and then the lower id. */
 uint32_t takeover_weight(const struct quorum *q);
+
+/* Lists a decision in the report. Entries are still committed while the process ends. */
+void abandon_note_row(void *quorum, const struct journal_row *row);
 
 void abandon_open(struct quorum *q);
 void abandon_work(struct quorum *q);  /* at each beat */

@@ -7,6 +7,7 @@
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/pair/repair_rule.h"
 #include "orchestrator/quorum/quorum.h"
 
 enum {
@@ -14,6 +15,8 @@ enum {
     SEARCH_AGAIN_MS = 1000, /* ... and then few do, because switches limit the rate of ARP. */
     UNANSWERED_MAX = 3,
     OUTBID_AGAIN_MS = 1000,
+    STALEMATE_MS = 2500, /* The controller with the lower id waits twice as long. */
+    FAILURE_MS = 1500, /* A failure counts for so long, since a keeper that gives way sees none. */
     EPOCH_MAX =
         4000000, /* Orders are numbered by the term, so a node must not exhaust the terms. */
 };
@@ -74,6 +77,36 @@ static bool has_lost_gateway(const struct quorum *q)
            now_mono_ms() - q->pair.beacons.view.answered_ms > gateway_gap_max_ms(x_of(q));
 }
 
+static bool is_recent(const struct quorum *q, int64_t ms)
+{
+    return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
+}
+
+/* Behind a packet filter all checks of the other node fail, which says nothing about it. */
+static void watch_stalemate(struct quorum *q)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    const Ephor__Membership *m = engine_members(q->engine);
+    const Ephor__ClusterMember *partner = roster_partner(m, q->controller);
+    const struct core *core = quorum_newest(q)->core;
+    bool sees_failure = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0 &&
+                        q->repairs.failed_ms != 0 &&
+                        now_mono_ms() - q->repairs.failed_ms < FAILURE_MS;
+    if (!q->pair.is_leaderless || partner == NULL || !is_recent(q, b->keeper_ms) ||
+        !repair_should_give_way(core,
+                                controller_hosts_find_member(core, roster_find(m, q->controller)),
+                                controller_hosts_find_member(core, partner), sees_failure))
+        b->give_way_ms = 0;
+    else if (b->give_way_ms == 0)
+        b->give_way_ms =
+            now_mono_ms() + (q->controller < partner->id ? 2 * STALEMATE_MS : STALEMATE_MS);
+}
+
+static bool gives_way(const struct pair_beacons *b)
+{
+    return b->give_way_ms != 0 && now_mono_ms() >= b->give_way_ms;
+}
+
 static struct beacon own_beacon(const struct quorum *q)
 {
     struct engine_status status;
@@ -82,7 +115,9 @@ static struct beacon own_beacon(const struct quorum *q)
     engine_status(q->engine, &status);
     if (q->is_leading && !is_late(q, &status))
         own.rank = BEACON_QUORUM;
-    else if (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status) || has_lost_gateway(q))
+    else if (is_sole_voter(q)
+                 ? !q->is_storage_ok
+                 : !is_able(q, &status) || has_lost_gateway(q) || gives_way(&q->pair.beacons))
         own.rank = BEACON_UNABLE;
     else if (is_sole_voter(q))
         own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
@@ -181,6 +216,7 @@ void pair_beacons_work(struct quorum *q)
     b->is_data_astray &= !b->view.is_vacant;
     if (!pair_beacons_are_used(q))
         return;
+    watch_stalemate(q);
     if (is_sole_voter(q) && !b->view.is_vacant) /* The pair may form before any probe has ended. */
         b->view.doubted_ms = now_mono_ms();
     bool is_alone = is_late(q, &status) && (is_sole_voter(q) || is_able(q, &status));
@@ -205,6 +241,8 @@ static void on_beacon(struct quorum *q, const struct beacon *other)
         return;
     b->unanswered = 0;
     b->is_called |= own.rank == BEACON_QUORUM && other->rank != BEACON_QUORUM;
+    if (other->rank == BEACON_WAITING)
+        b->keeper_ms = now_mono_ms();
     if (other->rank == BEACON_OWNER)
         b->rival_ms = b->unsettled_ms = now_mono_ms();
     beacon_note_received(&b->view, &own, other, now_mono_ms(), x_of(q));
@@ -262,22 +300,18 @@ void pair_beacons_take_over(struct quorum *q)
     }
 }
 
-static bool is_recent(const struct quorum *q, int64_t ms)
-{
-    return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
-}
-
 void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead)
 {
     const struct pair_beacons *b = &q->pair.beacons;
+    /* Any limit makes the actor report the epochs of the nodes. */
+    if (lead->leading && (is_sole_voter(q) || (pair_beacons_are_used(q) && cluster_is_alone(q))))
+        lead->acquire_until_ms = INT64_MAX;
     if (!pair_beacons_are_used(q) || !lead->leading)
         return;
     int64_t until_ms = pair_beacons_own_until_ms(q);
     lead->probes |=
         !b->view.is_vacant && (lead->keeping || is_sole_voter(q) || b->view.doubted_ms != 0);
     lead->announces = is_recent(q, b->rival_ms);
-    if (cluster_is_alone(q)) /* Any limit makes the actor report the epochs of the nodes. */
-        lead->acquire_until_ms = INT64_MAX;
     if (!is_sole_voter(q)) /* The quorum or pair_extend_until_ms limits its lines. */
         return;
     lead->acquire_until_ms = until_ms > 0 ? until_ms : 1;
@@ -290,13 +324,22 @@ void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead)
     lead->withdraws = b->view.outranked_ms != 0 && q->is_storage_ok;
 }
 
-/* The other history may also be that of a controller that was removed from this one. */
+/* The other history may also be that of a controller that was removed from this one. Without
+ * beacons only a tie is broken, in which each node would obey another sole voter until they compare
+ * logs. */
+static bool may_outbid(const struct quorum *q, uint64_t epoch)
+{
+    if (!pair_beacons_are_used(q))
+        return epoch == q->term && is_sole_voter(q);
+    return epoch >= q->term && cluster_is_alone(q) && !q->pair.beacons.is_data_astray &&
+           now_mono_ms() < pair_beacons_own_until_ms(q);
+}
+
 void pair_beacons_outbid(struct quorum *q, uint64_t epoch)
 {
     struct pair_beacons *b = &q->pair.beacons;
     int64_t now_ms = now_mono_ms();
-    if (epoch < q->term || epoch > EPOCH_MAX || !q->is_leading || !pair_beacons_are_used(q) ||
-        !cluster_is_alone(q) || b->is_data_astray || now_ms >= pair_beacons_own_until_ms(q) ||
+    if (epoch > EPOCH_MAX || !q->is_leading || !may_outbid(q, epoch) ||
         now_ms - b->outbid_ms < OUTBID_AGAIN_MS)
         return;
     b->outbid_ms = now_ms;

@@ -153,6 +153,9 @@ static void restart(struct quorum *q, const struct keeper *keeper, int32_t check
     int64_t now_ms = now_mono_ms();
     for (uint32_t i = 0; i < own.count; i++)
         own.at_ms[i] += keeper->at_ms - now_ms;
+    if (!s->is_observed && check_has_power(core_check(core, check)) &&
+        core_is_active(core, core_check(core, check)->target))
+        r->failed_ms = now_ms;
     if (!obeys(r, node) || !repair_may_restart(keeper, check, age_ms, &own))
         return;
     repair = repair_log_add(&r->log, "", service_name(s), node);

@@ -23,7 +23,8 @@ struct repairs {
     int64_t since_ms;        /* of that term */
     bool is_current;         /* see struct keeper */
     int64_t beat_ms;
-    uint64_t index; /* The log has ended here since index_ms. */
+    int64_t failed_ms; /* when an active member was last reported as failing */
+    uint64_t index;    /* The log has ended here since index_ms. */
     int64_t index_ms;
 };
 
