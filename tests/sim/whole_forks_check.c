@@ -4,10 +4,10 @@
  *                     and for a second afterwards. It counts from when both controllers run.
  *   ONE-PRIMARY       A primary that takes clients has all acknowledged writes, except those that a
  *                     promotion has given up, or that a person has put at stake by --accept-loss.
- *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made after
- * a takeover that its history lacks. A rejoin discards only what was given up. Each policy and
- * request is in the last history, or in a report. ACTS-IF-POSSIBLE  With beacons, s2 serves if a
- * sound machine has had the gateway for 10 s. */
+ *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made
+ *                     after a takeover that its history lacks. A rejoin discards only what was
+ *                     given up. Each policy and request is in the last history, or in a report.
+ *   ACTS-IF-POSSIBLE  With beacons, s2 serves if a sound machine has had the gateway for 10 s. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "tests/sim/whole_forks.h"
@@ -141,10 +141,12 @@ static bool are_apart(const struct whole *whole, int32_t vip)
     enum forks_tie_breaker kind = whole->forks->tie_breaker;
     if (whole->link.is_split || kind == FORKS_BEACONS)
         return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
+    int alone = whole_members_is_alone(&whole->controllers[1]) +
+                whole_members_is_alone(&whole->controllers[2]);
+    if (alone == 2 && (whole->nodes[0].is_hung || whole->nodes[1].is_hung))
+        return true; /* Its probe may be from before the hang. */
     int needed = vip == FORKS_WEB && kind != FORKS_STRICT ? 1 : 2;
-    return whole->world->cut[1][2] && whole_members_is_alone(&whole->controllers[1]) +
-                                              whole_members_is_alone(&whole->controllers[2]) >=
-                                          needed;
+    return whole->world->cut[1][2] && alone >= needed;
 }
 
 /* No controller is left there that could end a lease early. */
@@ -207,13 +209,21 @@ static bool keeps_database_without_disk(const struct whole_controller *c)
            whole_node_holds(c->host, FORKS_DATABASE);
 }
 
+/* A stand-in that cannot reach this holder has to wait for the end, and then probes. */
+static bool serves_on_stop_lease(const struct whole_node *node)
+{
+    return serves_web(node) &&
+           node->addresses[FORKS_WEB].ends_us - whole_node_uptime_us(node) > SERVES_US / 2;
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
     int64_t now_us = whole->world->now_us;
     if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
         forks->served_us = now_us;
-    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life)
+    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life ||
+        serves_on_stop_lease(&whole->nodes[0]) || serves_on_stop_lease(&whole->nodes[1]))
         forks->event_us = now_us;
     forks->lives = whole->nodes[0].life + whole->nodes[1].life;
     bool is_due =

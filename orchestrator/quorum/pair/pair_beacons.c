@@ -82,20 +82,27 @@ static bool is_recent(const struct quorum *q, int64_t ms)
     return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
 }
 
-/* Behind a packet filter all checks of the other node fail, which says nothing about it. */
+/* Behind a packet filter all checks of the other node fail, which says nothing about it. An address
+ * is missing if the log of the other keeper ends with its release. */
+static bool sees_failure(const struct quorum *q)
+{
+    int64_t failed_ms = q->pair.beacons.unserved_ms;
+    if (q->pair.holds_reached > 0 && q->pair.holds_unreached == 0 &&
+        q->repairs.failed_ms > failed_ms)
+        failed_ms = q->repairs.failed_ms;
+    return failed_ms != 0 && now_mono_ms() - failed_ms < FAILURE_MS;
+}
+
 static void watch_stalemate(struct quorum *q)
 {
     struct pair_beacons *b = &q->pair.beacons;
     const Ephor__Membership *m = engine_members(q->engine);
     const Ephor__ClusterMember *partner = roster_partner(m, q->controller);
     const struct core *core = quorum_newest(q)->core;
-    bool sees_failure = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0 &&
-                        q->repairs.failed_ms != 0 &&
-                        now_mono_ms() - q->repairs.failed_ms < FAILURE_MS;
     if (!q->pair.is_leaderless || partner == NULL || !is_recent(q, b->keeper_ms) ||
         !repair_should_give_way(core,
                                 controller_hosts_find_member(core, roster_find(m, q->controller)),
-                                controller_hosts_find_member(core, partner), sees_failure))
+                                controller_hosts_find_member(core, partner), sees_failure(q)))
         b->give_way_ms = 0;
     else if (b->give_way_ms == 0)
         b->give_way_ms =
@@ -172,13 +179,20 @@ static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed
         bool is_as_logged = own != NONE && holder != NONE && is_here == (holder == own);
         is_doubted |= is_here ? !is_as_logged : probed->vips[i] != EPHOR__VIP_ANSWER__VIP_SILENT;
         is_astray |= i < list.data_count && answers && !is_as_logged;
+        if (i >= list.data_count && holder != NONE &&
+            probed->vips[i] == EPHOR__VIP_ANSWER__VIP_SILENT)
+            q->pair.beacons.unserved_ms = probed->ended_ms;
     }
     q->pair.beacons.is_data_astray = is_astray;
     return is_doubted ? VACANCY_DOUBTED : VACANCY_SEEN;
 }
 
-static bool is_search_due(const struct pair_beacons *b, int64_t now_ms)
+static bool is_search_due(const struct quorum *q, int64_t now_ms)
 {
+    const struct pair_beacons *b = &q->pair.beacons;
+    if (q->pair.is_leaderless && is_recent(q, b->keeper_ms) &&
+        now_ms - b->searched_ms >= SEARCH_AGAIN_MS)
+        return true;
     return !b->view.is_vacant && b->view.since_ms != 0 &&
            (now_ms - b->unsettled_ms < SEARCH_MS || now_ms - b->searched_ms >= SEARCH_AGAIN_MS);
 }
@@ -195,7 +209,7 @@ static void send_probe(struct quorum *q)
     beacon_write(&own, bytes);
     probe.beacon = (ProtobufCBinaryData){.data = bytes, .len = sizeof(bytes)};
     probe.vips = vips;
-    if (is_search_due(b, now_mono_ms())) {
+    if (is_search_due(q, now_mono_ms())) {
         const struct vip_list list = list_vips(quorum_newest(q)->core);
         for (; probe.n_vips < list.count; probe.n_vips++)
             vips[probe.n_vips] = list.vips[probe.n_vips]->address;

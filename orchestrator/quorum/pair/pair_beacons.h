@@ -13,6 +13,7 @@ struct pair_beacons {
     int64_t searched_ms;  /* when the addresses were last asked for */
     int64_t unsettled_ms; /* when the gateway or a rival last gave a reason to ask for them */
     int64_t keeper_ms;    /* the last beacon of a controller that does not go on alone */
+    int64_t unserved_ms;  /* when no machine last answered for a held address without data */
     int64_t give_way_ms;  /* from when this one lets it; 0: it does not */
     int64_t outbid_ms, tested_ms;
     uint32_t unanswered; /* tests since the last beacon of another controller */

@@ -216,11 +216,19 @@ static void take_over_by_fence(struct quorum *q)
     go_alone(q, (struct takeover){.origin = origin}, why);
 }
 
+/* The other controller needs longer than this to find an address vacant and restore it. */
+static bool has_hung(const struct quorum *q)
+{
+    enum { HANG_MS = 1000 };
+    return now_mono_ms() - q->clock_health.due_ms > HANG_MS;
+}
+
 /* A person may have let the other one take over while this machine was off, or the reverse. */
 bool takeover_may_have_rival(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
-    return (m->alone_wall_ms != 0 && (lineage_is_stale(m) || !q->pair.was_accompanied)) ||
+    return (m->alone_wall_ms != 0 &&
+            (lineage_is_stale(m) || !q->pair.was_accompanied || has_hung(q))) ||
            (q->pair.rival_ms != 0 && now_mono_ms() - q->pair.rival_ms < LEFTOVER_MS);
 }
 
@@ -228,7 +236,7 @@ void takeover_work(struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
-    q->pair.was_accompanied |= !cluster_is_alone(q);
+    q->pair.was_accompanied = !cluster_is_alone(q) || (q->pair.was_accompanied && !has_hung(q));
     if (status.rival_weight != 0)
         q->pair.rival_ms = now_mono_ms();
     take_over_by_fence(q);
