@@ -6,6 +6,7 @@ from typing import Any
 
 from lab import stays, wait_for
 from pair import GATEWAY, await_pair, form, lead, set_filter, switch_off, switch_on
+from pair_alone import status_of
 from scenario import scenario
 
 
@@ -80,7 +81,9 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
                     "tcp dport 7473 drop; tcp sport 7473 drop; }; }"], check=True)
     wait_for("neither leads", lambda: not any(c.leads() for c in cluster.all))
     stays("nothing changes while it works", lambda: not any(c.leads() for c in cluster.all) and lab.has_address(1), 4)
+    wait_for("both name the port", lambda: all("the two cannot connect" in status_of(c) for c in cluster.all))
     lab.lab("break-service", 1)
     lab.client_reaches("n2", 60)
+    wait_for("c2 says that c1 decides", lambda: "this status is outdated" in status_of(cluster["c2"]))
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)

@@ -15,6 +15,7 @@ enum {
     SEARCH_AGAIN_MS = 1000, /* ... and then few do, because switches limit the rate of ARP. */
     UNANSWERED_MAX = 3,
     OUTBID_AGAIN_MS = 1000,
+    BLOCKED_MS = 3000,   /* A controller that starts has its links by then. */
     STALEMATE_MS = 2500, /* The controller with the lower id waits twice as long. */
     FAILURE_MS = 1500, /* A failure counts for so long, since a keeper that gives way sees none. */
     EPOCH_MAX =
@@ -219,6 +220,16 @@ static void send_probe(struct quorum *q)
     pair_gateway_send(q, &probe);
 }
 
+static void watch_block(struct quorum *q)
+{
+    struct pair_beacons *b = &q->pair.beacons;
+    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
+    if (partner == NULL || !is_recent(q, b->view.received_ms) || cluster_is_linked(q, partner->id))
+        b->blocked_ms = 0;
+    else if (b->blocked_ms == 0)
+        b->blocked_ms = now_mono_ms();
+}
+
 void pair_beacons_work(struct quorum *q)
 {
     struct pair_beacons *b = &q->pair.beacons;
@@ -230,6 +241,7 @@ void pair_beacons_work(struct quorum *q)
     b->is_data_astray &= !b->view.is_vacant;
     if (!pair_beacons_are_used(q))
         return;
+    watch_block(q);
     watch_stalemate(q);
     if (is_sole_voter(q) && !b->view.is_vacant) /* The pair may form before any probe has ended. */
         b->view.doubted_ms = now_mono_ms();
@@ -244,6 +256,19 @@ void pair_beacons_work(struct quorum *q)
 bool pair_beacons_are_lost(const struct quorum *q)
 {
     return pair_beacons_are_used(q) && q->pair.beacons.unanswered > UNANSWERED_MAX;
+}
+
+#define OPEN_PORT "check that no firewall blocks the port of the cluster (7473 by default)"
+
+const char *pair_beacons_describe_block(const struct quorum *q)
+{
+    const struct pair_beacons *b = &q->pair.beacons;
+    if (!pair_beacons_are_used(q) || b->blocked_ms == 0 ||
+        now_mono_ms() - b->blocked_ms < BLOCKED_MS)
+        return NULL;
+    return b->view.outranked_ms != 0
+               ? "the other controller decides alone, so this status is outdated: " OPEN_PORT
+               : "the other controller runs, but the two cannot connect: " OPEN_PORT;
 }
 
 static void on_beacon(struct quorum *q, const struct beacon *other)

@@ -15,6 +15,7 @@ struct pair_beacons {
     int64_t keeper_ms;    /* the last beacon of a controller that does not go on alone */
     int64_t unserved_ms;  /* when no machine last answered for a held address without data */
     int64_t give_way_ms;  /* from when this one lets it; 0: it does not */
+    int64_t blocked_ms;   /* since when beacons are all that arrives; 0: they are not */
     int64_t outbid_ms, tested_ms;
     uint32_t unanswered; /* tests since the last beacon of another controller */
     bool is_called;      /* The leader has a beacon to answer. */
@@ -29,6 +30,9 @@ int64_t pair_beacons_own_until_ms(const struct quorum *q); /* 0: it does not own
 
 /* Returns true if the controllers have contact, but their beacons do not arrive. */
 bool pair_beacons_are_lost(const struct quorum *q);
+
+/* Returns a warning if the reverse has lasted, or NULL. */
+const char *pair_beacons_describe_block(const struct quorum *q);
 
 /* Takes from the actor what the link does not allow. */
 void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead);
