@@ -200,10 +200,17 @@ void lease_sender_doubt(struct actor_node *node, bool is_doubted)
         lease_sender_ask(node);
 }
 
+/* A node does not probe for an address that it still has behind an expired guard. An extension
+ * removes such an address, so one comes first. */
+static bool extends_first(const struct pending_order *pending)
+{
+    return pending->actor->probes && pending->guarded && !pending->was_in_line;
+}
+
 static bool may_acquire(const struct actor_node *node, const struct pending_order *pending)
 {
     return node->may_acquire && (pending->is_for_any_boot || node_boot_is_logged(node)) &&
-           lease_ports_allow(node, pending);
+           lease_ports_allow(node, pending) && !extends_first(pending);
 }
 
 /* " +ADDRESS@DEV", " +ADDRESS@DEV/keep", or " ^ADDRESS@DEV/UNTIL" where it is guarded; with "?" in
@@ -298,6 +305,8 @@ static bool note_hold(struct actor_node *node, bool is_short)
         bool is_withheld = turn_of(pending, node) == TURN_COMES && !may_acquire(node, pending);
         if (pending->first_seq == 0 && !is_withheld)
             pending->first_seq = node->seq;
+        node->has_news |= is_withheld && extends_first(pending);
+        pending->was_in_line = true;
         if (pending->kind == EPHOR__ORDER_KIND__HOLD)
             leases_promise(node, pending, pending->guarded ? lease_ms : bare_ms);
     }

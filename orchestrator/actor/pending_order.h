@@ -51,6 +51,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     int64_t held_ms;          /* ... when the last one did; 0: it was held before this order came */
     int64_t lost_reported_ms; /* HOLD: and then one has not; when that was said last, or 0 */
     uint64_t first_seq;       /* the first hold line that was sent under this order */
+    bool was_in_line;         /* even if that line could not carry it out */
     uint64_t foreign_seq; /* RELEASE: the newest answer by which somebody else has put it there */
     int64_t unable_ms;    /* HOLD: when the node said last that it cannot have it; 0: never */
     bool is_missed;       /* HOLD: not seen there by all who ask on its link */

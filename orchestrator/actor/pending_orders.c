@@ -133,6 +133,7 @@ static void renew_pending(struct pending_order *pending, const Ephor__Order *ord
     pending->since_ms = now_mono_ms();
     pending->deadline_ms = pending->since_ms + order->left_ms;
     pending->first_seq = 0;
+    pending->was_in_line = false;
     pending->first_version = pending->actor->orders_version + 1;
     pending->promises_end_ms = 0;
     pending->is_held = pending->is_absent = false;

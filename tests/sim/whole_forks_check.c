@@ -203,10 +203,10 @@ static bool awaits_stop_lease(const struct whole_controller *c)
 }
 
 /* NEVER-WORSE: the lines of a stale stand-in would take the address from this database. */
-static bool keeps_database_without_disk(const struct whole_controller *c)
+static bool only_keeps_database(const struct whole_controller *c)
 {
-    return c->server->disk.is_failing && whole_members_is_alone(c) &&
-           whole_node_holds(c->host, FORKS_DATABASE);
+    return (c->server->disk.is_failing || c->whole->forks->was_stopped[c->host->index]) &&
+           whole_members_is_alone(c) && whole_node_holds(c->host, FORKS_DATABASE);
 }
 
 /* A stand-in that cannot reach this holder has to wait for the end, and then probes. */
@@ -229,8 +229,9 @@ static void check_served(struct whole *whole)
     bool is_due =
         forks->served_us < now_us && now_us > forks->event_us + SERVES_US && !is_stalemate(whole);
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
-        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[n + 1]) ||
-            keeps_database_without_disk(&whole->controllers[FORKS_MACHINES - n]))
+        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[1]) ||
+            awaits_stop_lease(&whole->controllers[2]) ||
+            only_keeps_database(&whole->controllers[FORKS_MACHINES - n]))
             forks->unfit_us[n] = now_us;
         if (is_due && now_us > forks->unfit_us[n] + SERVES_US)
             sim_broken(whole->world, "ACTS-IF-POSSIBLE",
@@ -258,6 +259,20 @@ static void note_unaware(const struct whole_controller *c)
         forks->accepts_loss[n] |= forks->was_stopped[n] || !c->whole->profile.has_fences;
 }
 
+/* What the common primary has is no longer from another history, and max_lag applies to it. */
+static void adopt_writes(struct whole *whole)
+{
+    const struct service *s =
+        core_service(whole_machine_of(whole_leader(whole))->core, FORKS_DATABASE);
+    struct whole_database *db = whole->database;
+    if (s->phase != PHASE_STEADY || !whole_is_served(whole, FORKS_DATABASE))
+        return;
+    int32_t n = whole_node_holds(&whole->nodes[0], FORKS_DATABASE) ? 0 : 1;
+    for (uint32_t i = 0; i < db->write_count; i++)
+        if (db->copies[n].has[i])
+            db->writes[i].takeovers = 0;
+}
+
 static void on_look(struct whole_call *call)
 {
     struct whole *whole = call->whole;
@@ -268,6 +283,8 @@ static void on_look(struct whole_call *call)
     note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
         forks->accepts_loss[0] = forks->accepts_loss[1] = forks->was_split = false;
+    if (is_reunited(whole))
+        adopt_writes(whole);
     whole_forks_watch(whole);
 }
 

@@ -90,6 +90,18 @@ TEST(test_what_is_kept_ends_by_no_time)
     close_lease();
 }
 
+TEST(test_an_expired_address_is_removed_before_the_probe_for_a_rival)
+{
+    open_lease();
+    actor.probes = pending.guarded = true;
+    lease_sender_beat(&node);
+    wait_sent(" ~10.0.0.1@eth0/");
+    hear_held("");
+    ck_assert_int_eq(told(), -1);
+    wait_sent(" ?^10.0.0.1@eth0/");
+    close_lease();
+}
+
 TEST(test_an_address_that_somebody_else_has_is_refused)
 {
     open_lease();
