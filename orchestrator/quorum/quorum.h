@@ -113,7 +113,7 @@ struct quorum {
     uint64_t removal_index;      /* the entry of the last removal is not behind this one */
     int64_t unlink_ms;           /* when it loses one that was removed; 0: there is none */
     int64_t heard_ms[CONTROLLERS_MAX + 1]; /* by seat: its last message of the log, or new link */
-    struct left_out {                      /* See votes_tell_left_out. */
+    struct left_out { /* by a sole voter, as votes_tell_left_out or its beacons show */
         uint32_t by, partner;
         int64_t told_ms;
     } left_out;

@@ -84,6 +84,7 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
     wait_for("both name the port", lambda: all("the two cannot connect" in status_of(c) for c in cluster.all))
     lab.lab("break-service", 1)
     lab.client_reaches("n2", 60)
-    wait_for("c2 says that c1 decides", lambda: "this status is outdated" in status_of(cluster["c2"]))
+    wait_for("c2 says that c1 decides", lambda: all(
+        text in status_of(cluster["c2"]) for text in ("Outdated data: c1 leads without", "7473")))
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)

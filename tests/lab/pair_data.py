@@ -4,6 +4,7 @@ from typing import Any
 import replicated
 from lab import claim, stays, wait_for
 from pair import LONGER_THAN_A_LEASE_S, await_pair, form, problems_of, switch_off, switch_on, take_over
+from pair_alone import status_of
 from scenario import HASTY, scenario
 
 database: Any = replicated
@@ -36,6 +37,7 @@ def boot_the_stale_one(lab: Any) -> Any:
         "lag" in m and not m["unready_reason"] for m in c2.json("status")["services"][0]["members"]), PATIENCE_S)
     switch_off(lab, 1)
     take_over(c2)
+    wait_for("the advice for n1 names the command", lambda: "web waits until you confirm" in status_of(c2))
     wait_for("n1 counts as off", lambda: c2.ctl("fence", "n1", "--done", "--yes", check=False).returncode == 0, 30, 0.5)
     write_as_primary(lab, 2)
     switch_off(lab, 2)

@@ -420,7 +420,7 @@ static const struct {
     {"'ephorctl cluster recover'", .can_take_over = false},
     {"'ephorctl cluster takeover' here", .can_take_over = true},
     {"'ephorctl cluster takeover' here", .can_take_over = true, .has_no_vote = true},
-    {"takeover --accept-loss' here", .can_take_over = true, .risks_data = true},
+    {"takeover' here, which moves no service with data", .can_take_over = true, .risks_data = true},
     {"free some space", .can_take_over = true, .is_disk_full = true},
 };
 

@@ -43,10 +43,11 @@ bool data_hold_decides(const struct core *core, int32_t service, struct rule_tra
                     "'ephorctl failover %s --to NODE --accept-loss'",
                     service_name(core_service(core, service)));
     else if (core->parting.partner != 0)
-        rule_decide(d, trace, RULE_STALE_HISTORY,
-                    "%s may know of newer data: start that controller; if its machine is off and "
-                    "you can do without its data, run 'ephorctl cluster takeover --accept-loss'",
-                    core->controllers[core->parting.partner - 1].name);
+        rule_decide(
+            d, trace, RULE_STALE_HISTORY,
+            "%s may know of newer data: start or connect that controller; if it cannot run and "
+            "you can do without its data, run 'ephorctl cluster takeover --accept-loss'",
+            core->controllers[core->parting.partner - 1].name);
     else
         rule_decide(d, trace, RULE_STALE_HISTORY,
                     "a removed controller may have known of newer data: if you can do without "

@@ -282,6 +282,8 @@ static void on_beacon(struct quorum *q, const struct beacon *other)
     b->is_called |= own.rank == BEACON_QUORUM && other->rank != BEACON_QUORUM;
     if (other->rank == BEACON_WAITING)
         b->keeper_ms = now_mono_ms();
+    if (other->rank == BEACON_OWNER && !is_sole_voter(q) && pair_beacons_describe_block(q) != NULL)
+        q->left_out = (struct left_out){.by = other->controller, .told_ms = now_mono_ms()};
     if (other->rank == BEACON_OWNER)
         b->rival_ms = b->unsettled_ms = now_mono_ms();
     beacon_note_received(&b->view, &own, other, now_mono_ms(), x_of(q));

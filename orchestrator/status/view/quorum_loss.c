@@ -135,8 +135,8 @@ static const char *choose_advice(const struct feed *feed, const struct quorum_lo
         return _("an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
                  "'journalctl -u ephor' on each controller");
     if (feed->state->can_take_over && feed->state->takeover_risks_data)
-        return _("start ephord on the other machine, which may have newer data; only if that is "
-                 "lost, run 'ephorctl cluster takeover --accept-loss' here");
+        return _("start ephord on the other machine, which may have newer data; if it is off, run "
+                 "'ephorctl cluster takeover' here, which moves no service with data");
     if (feed->state->can_take_over)
         return _("start ephord on the other controller, or fix the network to it; if its "
                  "machine is off, run 'ephorctl cluster takeover' here");

@@ -156,6 +156,26 @@ void view_diagnose_member(const struct view *view, int32_t member, struct diagno
                            diagnosis);
 }
 
+/* The problem of the node stands for those of its services, so it has to name their remedy, too. */
+static void advise_confirmation(const struct core *core, int32_t i, struct diagnosis *diagnosis)
+{
+    const struct node *node = core_node(core, i);
+    if (node->reach != REACH_DOWN || node->fence == FENCE_DONE ||
+        diagnosis->kind == DIAGNOSIS_SSH || diagnosis->next[0] == '\0')
+        return;
+    for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
+        const struct service *s = core_service(core, core_member(core, m)->service);
+        size_t used = strlen(diagnosis->next);
+        if (s->active != m || s->rule != RULE_STOP_FAILED)
+            continue;
+        text_format_words(
+            diagnosis->next + used, sizeof(diagnosis->next) - used,
+            _("; %s waits until you confirm that it is off, with 'ephorctl fence %s --done'"),
+            service_name(s), node->name);
+        return;
+    }
+}
+
 void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis *diagnosis)
 {
     diagnose_node(view->core, node, diagnosis);
@@ -163,6 +183,7 @@ void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis 
                            diagnosis);
     if (diagnosis->kind == DIAGNOSIS_SSH)
         view_ssh_errors(view, node, diagnosis->evidence);
+    advise_confirmation(view->core, node, diagnosis);
 }
 
 void view_diagnose_reach(const struct view *view, int32_t node, struct diagnosis *diagnosis)

@@ -86,6 +86,12 @@ bool view_is_ready(const struct feed *feed, char text[ERR_TEXT_SIZE])
         text_copy(text, ERR_TEXT_SIZE,
                   _("this controller was removed from the cluster: run 'systemctl disable --now "
                     "ephor' here"));
+    else if (feed->state != NULL && feed->state->left_out_by != 0 &&
+             feed->state->awaited_partner == 0)
+        text_format(text, ERR_TEXT_SIZE,
+                    _("%s leads without this controller, which cannot connect to it: run ephorctl "
+                      "on the leader"),
+                    quorum_loss_name(feed->state, feed->state->left_out_by));
     else if (feed->state != NULL && feed->state->left_out_by != 0)
         text_format(
             text, ERR_TEXT_SIZE,
