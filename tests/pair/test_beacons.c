@@ -14,6 +14,7 @@ static void set_up(void)
     quorum.is_storage_ok = true;
     quorum.heartbeat_ms = X_MS / 6;
     core_vip(quorum.machine.core, 0)->holder = OWN;
+    core_vip(quorum.machine.core, 0)->next = NONE;
 }
 
 SUITE(.setup = set_up, .teardown = pair_teardown);

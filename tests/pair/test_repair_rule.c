@@ -136,7 +136,7 @@ static const struct stalemate {
     bool gives_way;
     int32_t own, other;
     enum phase phase;
-    bool sees_failure, has_data;
+    bool sees_failure, has_data, is_lost;
 } stalemates[] = {
     {false, 1, 0, .phase = PHASE_STEADY},
     {true, 1, 0, .sees_failure = true},
@@ -149,6 +149,7 @@ static const struct stalemate {
     {false, 0, NONE, .phase = PHASE_RELEASING},
     {false, 1, 0, .phase = PHASE_RELEASING, .has_data = true},
     {false, 1, 0, .phase = PHASE_VERIFYING},
+    {true, 0, 1, .is_lost = true},
 };
 
 TEST(only_a_keeper_with_nothing_to_lose_gives_way, .rows = COUNT_OF(stalemates))
@@ -156,6 +157,7 @@ TEST(only_a_keeper_with_nothing_to_lose_gives_way, .rows = COUNT_OF(stalemates))
     const struct stalemate *row = &stalemates[_i];
     core_service(b.core, 0)->phase = (uint8_t)row->phase;
     core_service(b.core, 0)->can_promote = row->has_data;
+    core_vip(b.core, 0)->phase = row->is_lost ? VIP_LOST : VIP_HELD;
     ck_assert_int_eq(repair_should_give_way(b.core, row->own, row->other, row->sees_failure),
                      row->gives_way);
 }

@@ -24,10 +24,12 @@ for seed in 16577 17064; do
     ./whole --servers 2 --scenario forks --seed $seed || exit 1
 done
 # The loser of two histories leads at once; a sole voter without a disk meets its rival; a policy is committed
-# while its history is dropped; a stand-in has served the primary of an open move; a port is closed during a move;
-# a former primary seems newer than a read-only one; two sole voters have the same term; only one keeper has a
-# release in its log; a sole voter wakes from a hang; an address is still there behind its expired guard.
-for seed in 81000080 81020501 81025538 81003287 81005535 81022176 81024251 82007756 82022233 82042737; do
+# while its history is dropped; a port is closed during a move; a former primary seems newer than a read-only one;
+# two sole voters have the same term; only one keeper has a release in its log; a sole voter wakes from a hang;
+# an address is still there behind its expired guard; a filter begins while an address is lost;
+# a keeper wins against a stand-in; a port is closed before a vote has arrived.
+for seed in 81000080 81020501 81025538 81005535 81022176 81024251 82007756 82022233 82042737 84021370 \
+    84080677 84080825; do
     ./whole --servers 2 --scenario forks --seed $seed || exit 1
 done
 # The leadership changes just when the tie-breaker is set.

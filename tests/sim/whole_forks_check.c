@@ -210,9 +210,10 @@ static bool only_keeps_database(const struct whole_controller *c)
 }
 
 /* A stand-in that cannot reach this holder has to wait for the end, and then probes. */
-static bool serves_on_stop_lease(const struct whole_node *node)
+static bool answers_on_stop_lease(const struct whole_node *node)
 {
-    return serves_web(node) &&
+    return (serves_web(node) ||
+            ((node->is_hung || node->whole->is_filtered) && whole_node_holds(node, FORKS_WEB))) &&
            node->addresses[FORKS_WEB].ends_us - whole_node_uptime_us(node) > SERVES_US / 2;
 }
 
@@ -223,7 +224,7 @@ static void check_served(struct whole *whole)
     if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
         forks->served_us = now_us;
     if (forks->lives != whole->nodes[0].life + whole->nodes[1].life ||
-        serves_on_stop_lease(&whole->nodes[0]) || serves_on_stop_lease(&whole->nodes[1]))
+        answers_on_stop_lease(&whole->nodes[0]) || answers_on_stop_lease(&whole->nodes[1]))
         forks->event_us = now_us;
     forks->lives = whole->nodes[0].life + whole->nodes[1].life;
     bool is_due =
@@ -267,6 +268,7 @@ static void adopt_writes(struct whole *whole)
     struct whole_database *db = whole->database;
     if (s->phase != PHASE_STEADY || !whole_is_served(whole, FORKS_DATABASE))
         return;
+    whole->forks->was_split = false;
     int32_t n = whole_node_holds(&whole->nodes[0], FORKS_DATABASE) ? 0 : 1;
     for (uint32_t i = 0; i < db->write_count; i++)
         if (db->copies[n].has[i])
@@ -282,7 +284,7 @@ static void on_look(struct whole_call *call)
     note_unaware(&whole->controllers[1]);
     note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
-        forks->accepts_loss[0] = forks->accepts_loss[1] = forks->was_split = false;
+        forks->accepts_loss[0] = forks->accepts_loss[1] = false;
     if (is_reunited(whole))
         adopt_writes(whole);
     whole_forks_watch(whole);

@@ -188,8 +188,8 @@ static void await_winner(struct quorum *q, const struct engine_status *status)
     }
 }
 
-/* The leases of the abandoned history go on while the winner's log arrives. This controller may
- * lead right after that, and then has to probe like the winner. */
+/* The leases of the abandoned history go on while the winner's log arrives. The loser, or a keeper
+ * that has won, may lead right after that, and then has to probe like a sole voter. */
 static void expect_leftovers(struct pair *pair)
 {
     pair->rival_ms = pair->beacons.view.doubted_ms = now_mono_ms();
@@ -201,7 +201,7 @@ void abandon_work(struct quorum *q)
     struct engine_status status;
     engine_status(q->engine, &status);
     engine_set_weight(q->engine, find_claimed_weight(q, &status));
-    if (status.lost_index == 1)
+    if (status.lost_index == 1 || (status.rival_weight != 0 && !q->is_leading))
         expect_leftovers(&q->pair);
     if (q->pair.undo_since_ms != 0)
         await_winner(q, &status);

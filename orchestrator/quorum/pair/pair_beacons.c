@@ -94,13 +94,21 @@ static bool sees_failure(const struct quorum *q)
     return failed_ms != 0 && now_mono_ms() - failed_ms < FAILURE_MS;
 }
 
+/* A controller whose vote has not reached it is no keeper, but holds the other one back, too. */
+static bool waits_beside_keeper(const struct quorum *q)
+{
+    const struct pair_beacons *b = &q->pair.beacons;
+    return (q->pair.is_leaderless || (b->blocked_ms != 0 && !q->is_leading)) &&
+           is_recent(q, b->keeper_ms);
+}
+
 static void watch_stalemate(struct quorum *q)
 {
     struct pair_beacons *b = &q->pair.beacons;
     const Ephor__Membership *m = engine_members(q->engine);
     const Ephor__ClusterMember *partner = roster_partner(m, q->controller);
     const struct core *core = quorum_newest(q)->core;
-    if (!q->pair.is_leaderless || partner == NULL || !is_recent(q, b->keeper_ms) ||
+    if (!waits_beside_keeper(q) || partner == NULL || core == NULL ||
         !repair_should_give_way(core,
                                 controller_hosts_find_member(core, roster_find(m, q->controller)),
                                 controller_hosts_find_member(core, partner), sees_failure(q)))
@@ -191,8 +199,7 @@ static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed
 static bool is_search_due(const struct quorum *q, int64_t now_ms)
 {
     const struct pair_beacons *b = &q->pair.beacons;
-    if (q->pair.is_leaderless && is_recent(q, b->keeper_ms) &&
-        now_ms - b->searched_ms >= SEARCH_AGAIN_MS)
+    if (waits_beside_keeper(q) && now_ms - b->searched_ms >= SEARCH_AGAIN_MS)
         return true;
     return !b->view.is_vacant && b->view.since_ms != 0 &&
            (now_ms - b->unsettled_ms < SEARCH_MS || now_ms - b->searched_ms >= SEARCH_AGAIN_MS);
