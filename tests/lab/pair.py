@@ -62,6 +62,13 @@ def set_filter(lab: Any, is_on: bool) -> None:
                        input=FILTER % (3 - n) if is_on else "delete table inet apart")
 
 
+def hide_address(lab: Any, is_on: bool) -> None:
+    table = "table arp hidden { chain in { type filter hook input priority -10; arp daddr ip %s drop; }; }" % VIP
+    for n in (1, 2):
+        subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", table if is_on else "delete table arp hidden"],
+                       check=True)
+
+
 def take_over(controller: Any) -> str:
     wait_for(f"{controller.name} has no leader", lambda: controller.cluster().get("leader", "unknown") is None)
     return str(controller.ctl("cluster", "takeover", "--yes").stdout)
@@ -162,9 +169,11 @@ def the_history_with_more_at_stake_wins(lab: Any) -> None:
     lab.watched()  # The address is going to be on both nodes.
     for turn, (winner, loser) in enumerate(((2, 1), (1, 2), (1, 2))):
         set_filter(lab, True)
+        hide_address(lab, True)  # The loser of the previous turn still probes.
         for n in (winner, loser):
             take_over(cluster[f"c{n}"])
         wait_for("both have the address", lambda: lab.has_address(1) and lab.has_address(2), 30)
+        hide_address(lab, False)
         for controller in cluster.all if turn > 0 else [c2]:
             controller.ctl("downtime", "web", "--for", "1h", "--reason", f"only {controller.name} knows {turn}")
         set_filter(lab, False)
