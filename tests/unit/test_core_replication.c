@@ -485,6 +485,18 @@ TEST(test_hanging_commits_are_critical_at_once_if_no_standby_can_return, .rows =
     ck_assert_int_eq(web()->verdict == STATE_CRITICAL, _i == 1);
 }
 
+TEST(test_a_standby_that_reboots_gets_time_to_reconnect)
+{
+    begin(1, "primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");
+    core_node(b.core, 2)->leaving_ms = b.core->at_ms;
+    bench_reach(&b, "n2", false);
+    bench_reach(&b, "n3", false);
+    report("primary synchronous=1 100\nconfirming=0", "", "");
+    ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
+    bench_wait(&b, GRACE_MS);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
+}
+
 TEST(test_a_primary_that_refuses_writes_is_critical_and_stays)
 {
     begin(0, "primary 100\nwritable=0", "standby 100\nwritable=0", "standby 100");

@@ -91,6 +91,17 @@ TEST(test_rule_24_addresses_are_spread)
     ck_assert_int_eq(core_next_deadline(b.core), NEVER_MS);
 }
 
+TEST(test_holders_of_unknown_health_are_no_outage, .rows = 2)
+{
+    open_settled();
+    bench_ask(&b, VERB_PAUSE, "", "");
+    for (uint32_t i = 0; i < 2; i++) {
+        bench_say(&b, 1, i, _i == 0 ? STATE_OK : STATE_CRITICAL);
+        bench_say(&b, 1, i, STATE_UNKNOWN);
+    }
+    ck_assert_int_eq(web()->verdict, _i == 0 ? STATE_UNKNOWN : STATE_CRITICAL);
+}
+
 TEST(test_rule_24_only_what_has_to_move_does)
 {
     open_settled();

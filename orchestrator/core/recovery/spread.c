@@ -22,6 +22,21 @@
 
 /* ---------------------------------------------------------------- how many work */
 
+/* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment.
+ */
+static bool may_be_up(const struct core *core, const struct service *s)
+{
+    uint32_t count = dependency_count_working(core, s);
+    if (core->rules < RULES_HEALTH)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->vips != NONE;
+         i++) {
+        const struct member *m = core_member(core, i);
+        count += m->verdict == STATE_UNKNOWN && !m->was_down && core_is_active(core, i);
+    }
+    return count >= dependency_count_needed(core, s);
+}
+
 enum state spread_state(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -30,7 +45,8 @@ enum state spread_state(const struct core *core, int32_t service)
         is_known |= core_member(core, i)->is_known;
         is_whole &= core_member(core, i)->verdict == STATE_OK || dependency_has_share(s);
     }
-    if (!dependency_is_up(core, service))
+    bool is_up = dependency_is_up(core, service);
+    if (!is_up && !(is_known && may_be_up(core, s)))
         return is_known ? STATE_CRITICAL : STATE_UNKNOWN;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
@@ -40,6 +56,8 @@ enum state spread_state(const struct core *core, int32_t service)
             return STATE_CRITICAL;
         is_whole &= vip->phase == VIP_HELD || s->is_observed;
     }
+    if (!is_up)
+        return STATE_UNKNOWN;
     return is_whole ? STATE_OK : STATE_WARNING;
 }
 

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/shutdown.h"
 
 static const struct position *position_of(const struct core *core, const struct replication *r,
                                           int32_t member)
@@ -100,14 +101,15 @@ int64_t replication_watch(struct core *core, int32_t service)
     return critical_ms(r) > core->at_ms ? critical_ms(r) : NEVER_MS;
 }
 
-/* The delay is for a standby that reconnects, which one on a lost node does not. */
+/* The delay is for a standby that reconnects or reboots, which one on a lost node does not. */
 static bool has_lost_standbys(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
     const struct position *own = position_of(core, r, s->active);
     uint32_t left = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        left += i != s->active && core_node_of(core, i)->reach != REACH_DOWN;
+        left += i != s->active && (core_node_of(core, i)->reach != REACH_DOWN ||
+                                   shutdown_has_begun(core_node_of(core, i)));
     return core->rules >= RULES_ALONE && own->role == POSITION_PRIMARY && own->has_confirming &&
            left < replication_count_required(r, own);
 }

@@ -185,8 +185,8 @@ static void welcome_partner(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     uint32_t peers, linked;
-    bool sends_lines =
-        q->is_leading || q->last_lead.leading; /* A sole voter does without a disk. */
+    /* A sole voter extends leases even without a disk. */
+    bool sends_lines = q->is_leading || q->last_lead.leading;
     if (!sends_lines || (!pair->misses_partner && engine_members(q->engine)->alone_wall_ms == 0))
         return;
     cluster_count_peers(q, &peers, &linked);
