@@ -12,6 +12,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/repair_facts.c orchestrator/machine/repair_facts.h \
+	orchestrator/machine/login_results.c orchestrator/machine/login_results.h \
 	orchestrator/machine/recheck.c orchestrator/machine/recheck.h \
 	orchestrator/machine/recurrence.c orchestrator/machine/recurrence.h \
 	orchestrator/machine/hours.c orchestrator/machine/hours.h \

@@ -34,6 +34,7 @@ void machine_close(struct machine *machine)
     notifications_close(&machine->notifications);
     timeline_close(&machine->timeline);
     moves_close(&machine->moves);
+    login_results_close(&machine->logins);
     ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
     machine_init(machine);
 }
@@ -206,6 +207,15 @@ static bool is_too_new(const struct core *core, const Ephor__Fact *message)
                                                    has_verb(message, EPHOR__VERB__RECHECK));
 }
 
+static void follow_step(struct machine *machine, const Ephor__Fact *message,
+                        struct effects *effects)
+{
+    if (has_verb(message, EPHOR__VERB__RECHECK))
+        recheck_apply(&machine->recheck, machine->core, message->request, effects);
+    else if (message->body_case == EPHOR__FACT__BODY_REACH)
+        login_results_note_reach(&machine->logins, message->reach);
+}
+
 static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                       const Ephor__Fact *message, struct effects *effects, bool *adopted)
 {
@@ -254,6 +264,9 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
     } else if (message->body_case == EPHOR__FACT__BODY_HISTORY_CHANGE &&
                machine->core->rules >= RULES_ALONE && fact_has_times(message)) {
         histories_apply(machine, message, effects);
+    } else if (message->body_case == EPHOR__FACT__BODY_FRESH_LOGIN &&
+               machine->core->rules >= RULES_ALONE) {
+        login_results_store(&machine->logins, machine->core, message->fresh_login);
     } else if (rolling_takes(message)) {
         rolling_apply(&machine->rolling, machine->core, machine->policy, index, term, message,
                       effects);
@@ -261,8 +274,7 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                fact_from_message(message, index, term, &fact, &parts)) {
         renumber_opinions(machine, &fact, &parts);
         core_step(machine->core, &fact, effects);
-        if (has_verb(message, EPHOR__VERB__RECHECK))
-            recheck_apply(&machine->recheck, machine->core, message->request, effects);
+        follow_step(machine, message, effects);
     } else {
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "log",
                     "entry %llu is not known to this version", (unsigned long long)index);

@@ -9,6 +9,7 @@
 #include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/discovery/source_states.h"
 #include "orchestrator/machine/history.h"
+#include "orchestrator/machine/login_results.h"
 #include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/policy/renumbering.h"
@@ -67,6 +68,7 @@ struct machine {
     Ephor__DroppedHistories *dropped; /* NULL: There are none. See histories.h for these two. */
     uint64_t changed_index;
     struct recheck recheck;
+    struct login_results logins;
     struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */

@@ -80,6 +80,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         add_authors(machine, messages, &snapshot);
         add_observers(machine, messages, &snapshot);
         snapshot.dropped = machine->dropped;
+        snapshot.fresh_logins = machine->logins.list;
+        snapshot.n_fresh_logins = machine->logins.count;
         snapshot.changed_index = machine->changed_index;
         snapshot.roll = machine->rolling.roll;
         snapshot.roll_cluster = machine->rolling.cluster;
@@ -177,6 +179,7 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     machine->dropped = snapshot->dropped == NULL ? NULL : message_copy(snapshot->dropped);
     machine->changed_index = snapshot->changed_index;
     moves_restore(&machine->moves, snapshot);
+    login_results_restore(&machine->logins, snapshot);
     registry_restore(&machine->registry, snapshot->observers, snapshot->n_observers,
                      snapshot->next_observer);
     return ERR_OK;

@@ -1,6 +1,7 @@
 #include "orchestrator/machine/recheck.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/machine/login_results.h"
 
 bool recheck_includes(const struct core *core, const struct object *object, int32_t check)
 {
@@ -8,6 +9,14 @@ bool recheck_includes(const struct core *core, const struct object *object, int3
     part.check = check;
     object_complete(core, &part);
     return object_is_part_of(&part, object);
+}
+
+int32_t recheck_login_node(const struct core *core, const struct object *object)
+{
+    bool is_node_or_member = object->check == NONE && object->vip == NONE &&
+                             (object->service == NONE || object->member != NONE);
+    return is_node_or_member && login_results_are_expected(core, object->node) ? object->node
+                                                                               : NONE;
 }
 
 void recheck_apply(struct recheck *recheck, const struct core *core, const Ephor__Request *asked,
@@ -24,15 +33,17 @@ void recheck_apply(struct recheck *recheck, const struct core *core, const Ephor
     }
     for (int32_t i = 0; i < core_check_count(core); i++)
         count += recheck_includes(core, &object, i);
-    if (count == 0) {
+    bool tests_login = recheck_login_node(core, &object) != NONE;
+    if (count == 0 && !tests_login) {
         journal_reply(effects, false, "%s has no checks", name);
         return;
     }
     *recheck = (struct recheck){.index = core->index, .object = object};
     journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, name, "recheck requested by %s",
                 asked->author);
-    journal_reply(effects, true, "%s: %u %s due now", name, count,
-                  count == 1 ? "check is" : "checks are");
+    journal_reply(effects, true, "%s: %u %s due now%s", name, count,
+                  count == 1 ? "check is" : "checks are",
+                  tests_login ? ", and a test of the SSH login" : "");
 }
 
 void recheck_for_notifier(struct recheck *recheck, const struct core *core, uint64_t index,

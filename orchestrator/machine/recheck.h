@@ -25,4 +25,7 @@ void recheck_for_notifier(struct recheck *recheck, const struct core *core, uint
 /* Is the check the object itself, or one of its checks, or of its members or addresses? */
 bool recheck_includes(const struct core *core, const struct object *object, int32_t check);
 
+/* Returns the node to which all controllers also log in again, or NONE. */
+int32_t recheck_login_node(const struct core *core, const struct object *object);
+
 #endif
