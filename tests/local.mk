@@ -97,6 +97,14 @@ SHIPPED_NEEDS = made_up_series perfitems resident_c stage
 check-platforms:
 	$(srcdir)/tests/platforms/platforms.sh --minutes $${MINUTES:-60} $(builddir)/platforms $(PLATFORMS)
 
+# A command under the kernels of Debian, in qemu. Others: RELEASES="bullseye trixie", RUN="uname -r".
+.PHONY: check-kernel
+check-kernel: ephor-node
+	for suite in $${RELEASES:-bookworm}; do \
+	  $(srcdir)/tests/platforms/kernel.sh $(builddir)/kernels $$suite \
+	    sh -c "$${RUN:-/usr/bin/python3 $(srcdir)/tests/actor/test_kernel_guard.py}" || exit; \
+	done
+
 # The archive and the packages, built and used on fresh installations of Debian; needs root and debootstrap.
 # Only some: PARTS="amd64 install", RELEASES="trixie".
 .PHONY: check-packages

@@ -4,6 +4,8 @@
 set -euo pipefail
 top=$(cd "$(dirname "$(readlink -f "$0")")/../.." && pwd)
 readonly top EXIT_SKIP=77
+# shellcheck source=tests/platforms/own_apt.sh
+. "$top/tests/platforms/own_apt.sh"
 
 usage() {
     cat <<'TEXT'
@@ -35,33 +37,6 @@ packages=(libc6-dev libprotobuf-c-dev libuv1-dev libcurl4-openssl-dev libssh2-1-
     libpq-dev libmariadb-dev libzookeeper-mt-dev)
 # Libraries alone: programs of that architecture that maintainer scripts would run are not needed.
 readonly wanted='^(lib|zlib)|dev$|^check$'
-
-# apt with folders of its own and an empty list of installed packages; the mirrors, keys and proxies
-# are the machine's.
-prepare_apt() {
-    local apt=$dir/apt own
-    own=$(. /etc/os-release && printf '%s' "${VERSION_CODENAME:-}")
-    mkdir -p "$apt/lists/partial" "$apt/archives/partial" "$apt/sources"
-    : >"$apt/status"
-    for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources; do
-        [ ! -e "$file" ] || sed "s/\\b$own\\b/$suite/g" "$file" >"$apt/sources/${file##*/}"
-    done
-    cat >"$apt/apt.conf" <<CONF
-#clear APT::Architectures;
-#clear APT::Update;
-#clear DPkg;
-APT { Architecture "$arch"; Architectures { "$arch"; }; Sandbox::User "$(id -un)"; };
-Acquire::Languages "none";
-Dir {
-    State "$apt"; State::status "$apt/status"; Cache "$apt"; Cache::archives "$apt/archives";
-    Etc::sourcelist "/dev/null"; Etc::sourceparts "$apt/sources"; Etc::preferencesparts "/dev/null";
-};
-CONF
-}
-
-own_apt() { # COMMAND...
-    apt-get -c "$dir/apt/apt.conf" -qq "$@"
-}
 
 fetch_libraries() {
     local names
