@@ -147,12 +147,13 @@ check-storm: all
 	  --keep $(builddir)/lab-failures --limit $$(( $${STORM:-300} + 600 )) acknowledged_is_kept in_a_storm
 
 # The holder of the address cut off in every way, N times, by one controller and by three, in LABS labs at
-# once; with PROFILE=fast, during short leases.
+# once; with PROFILE=fast, during short leases. Then N times with DNAT, judged by clients: SCENARIOS=translated.
 .PHONY: check-partitions
 check-partitions: all
 	labs=$${LABS:-4}; EPHOR_LABS=$$labs EPHOR_PROFILE=$${PROFILE:-default} EPHOR_ADDRESSES=$${ADDRESSES:-0} \
 	  EPHOR_PARTITIONS=$$(( ($${N:-200} + labs - 1) / labs )) timeout 3600 python3 $(srcdir)/tests/lab/run.py \
-	  --build $(builddir) --keep $(builddir)/lab-failures --limit 3600 --jobs $$labs --once random_partitions
+	  --build $(builddir) --keep $(builddir)/lab-failures --limit 3600 --jobs $$labs --once \
+	  $${SCENARIOS:-random_partitions translated_partitions}
 
 # A new policy for 5,000 services while their checks run, on an idle machine.
 .PHONY: check-many

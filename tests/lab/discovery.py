@@ -1,6 +1,5 @@
 """200 members come and go in waves, while their source lies. They and the source live in the client's network."""
 import contextlib
-import ctypes
 import json
 import os
 import re
@@ -18,17 +17,6 @@ from registries import MEMBER_PORT, Bind, Consul, File, Kubernetes, copy_program
 
 HOST, NETWORK = "10.77.0.78", "10.78.0.0/16"
 SOURCE_SECONDS, CHECK_SECONDS = 2, 2
-
-
-@contextlib.contextmanager
-def in_network_of_client(lab):
-    setns = ctypes.CDLL(None).setns
-    with open("/proc/thread-self/ns/net", "rb") as own, open(f"/run/netns/{lab.ns('cli')}", "rb") as other:
-        claim(setns(other.fileno(), 0) == 0, "cannot enter the client's network")
-        try:
-            yield
-        finally:
-            setns(own.fileno(), 0)
 
 
 class Members:
@@ -180,7 +168,7 @@ def add_scenario(kind, controllers):
         lab.lab("in", "cli", "ip", "route", "add", "local", NETWORK, "dev", "lo")
         for number in range(1, controllers + 1):
             lab.lab("in", f"c{number}", "ip", "route", "add", NETWORK, "via", HOST)
-        with in_network_of_client(lab), kind(lab.dir, HOST) as registry, contextlib.closing(Members()) as members:
+        with lab.in_network("cli"), kind(lab.dir, HOST) as registry, contextlib.closing(Members()) as members:
             waves = Waves(lab, registry, members)
             waves.configure()
             if controllers > 1:

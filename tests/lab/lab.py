@@ -5,6 +5,7 @@ a lab is up, vipwatch asks both nodes for the address every two milliseconds: no
 it ever was on two.
 """
 import contextlib
+import ctypes
 import http.client
 import json
 import os
@@ -29,6 +30,7 @@ from outcome import EXIT_SKIP as EXIT_SKIP, Failed as Failed, Late as Late, in_t
 from ports import free_port as free_port  # noqa: E402
 
 VIP = "10.77.0.100"
+LIBC = ctypes.CDLL(None)
 CRASH_SIGNALS = (signal.SIGILL, signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGSEGV)
 STALL_MAX_MS = 50  # a machine that stalls for longer may cost a lease or the leadership
 
@@ -200,6 +202,16 @@ class Lab:
 
     def ns(self, name):
         return f"{self.prefix}-{name}"
+
+    @contextlib.contextmanager
+    def in_network(self, name):
+        """Sockets and processes that this thread creates meanwhile stay in the network of that host."""
+        with open("/proc/thread-self/ns/net", "rb", 0) as own, open(f"/run/netns/{self.ns(name)}", "rb", 0) as other:
+            claim(LIBC.setns(other.fileno(), 0) == 0, f"cannot enter the network of {name}")
+            try:
+                yield
+            finally:
+                LIBC.setns(own.fileno(), 0)
 
     def path(self, *names):
         return os.path.join(self.dir, *names)

@@ -80,6 +80,7 @@ import shutdown  # noqa: E402,F401
 import sites  # noqa: E402,F401
 import stopping  # noqa: E402,F401
 import told  # noqa: E402,F401
+import translated  # noqa: E402,F401
 import upgrade  # noqa: E402,F401
 from cluster import Cluster  # noqa: E402
 from lab import STALL_MAX_MS, TOP, Failed, Lab, Lapse, Skipped, need  # noqa: E402

@@ -39,7 +39,8 @@ SUBJECTS = {
     "errors": Subject("core/verdicts/window core/verdicts/partial core/verdicts/opinion", "week_of_random_errors"),
     "leases": Subject("actions/ actor/lease actor/node actor/beat actor/announce core/addresses/ core/rules/profile "
                       "quorum/fast_timing quorum/orderly_stop sys/ssh/",
-                      "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping"),
+                      "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping "
+                      "lab/translated"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
     "pair": Subject("consensus/lineage core/rules/data_ core/rules/parting machine/histories "

@@ -5,6 +5,7 @@ import sys
 
 sys.path[0] = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
 from harness import claim, run_cases  # noqa: E402
+from lab.overlaps import Passage, find_overlaps  # noqa: E402
 from situations.scores import PERIOD_S, Message, Request, compute_score, count_moves, judge, loses_more  # noqa: E402
 from situations.scores import judge_tool  # noqa: E402
 from situations.situation import Goal, Situation  # noqa: E402
@@ -106,6 +107,21 @@ def test_goals_of_a_sequence():
         row = ROW._replace(goal=Goal.SERVES_TOO, gateway_gaps=gateway_gaps)
         found = judge_tool(row, "pair", {"pair": ours, "keepalived": theirs})
         claim(bool(found) == is_missed, f"{found} for {ours} and {theirs}")
+
+
+def test_only_a_message_between_two_of_another_node_is_an_overlap():
+    for sent, received, node, address, next_at, expected in (
+            (1.1, 1.11, "n1", "a", 1.2, True),
+            (1.1, 1.11, "n2", "a", 1.2, False),
+            (1.1, 1.11, "n1", "b", 1.2, False),
+            (0.9, 0.91, "n1", "a", 1.2, False),
+            (1.005, 1.11, "n1", "a", 1.2, False),
+            (1.1, 1.205, "n1", "a", 1.2, False),
+            (1.2, 1.21, "n1", "a", 1.48, True),
+            (1.2, 1.21, "n1", "a", 1.5, False)):
+        passage = Passage(sent, received, node, address)
+        found = find_overlaps([Passage(next_at, next_at + 0.01, "n2", "a"), passage, Passage(1, 1.01, "n2", "a")])
+        claim(found == [passage] * expected, f"{found} for {passage}")
 
 
 if __name__ == "__main__":
