@@ -63,11 +63,12 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
         for log in (*world.path().glob("*.log"), *world.path().glob("*/keepalived.log")):
             shutil.copy(log, folder / "-".join(log.relative_to(world.path()).parts))
     print_records(requests, messages)
-    for at in world.holders.doubles:
-        print(f"{at - world.began:6.1f} s: two holders")
+    doubles = world.list_doubles()
+    for at in doubles:
+        print(f"{at:6.1f} s: two holders")
     problems = [message for message in messages if not world.contender.is_recovery(message)]
     score = compute_score(row, requests, world.count_restarts(), problems)._replace(
-        two_holders_s=len(world.holders.doubles) * world.holders.PERIOD_S)
+        two_holders_s=len(doubles) * world.holders.PERIOD_S)
     (folder / "score.json").write_text(json.dumps({**score._asdict(), "delay_s": world.client.longest_delay_s}))
 
 

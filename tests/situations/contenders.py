@@ -126,6 +126,10 @@ class Ephor(Contender):
         self.world.unplug(leader.name)
         leader.kill()
 
+    def kill_controllers(self) -> None:
+        for controller in self.cluster.running():
+            controller.kill()
+
     def is_recovery(self, message: Message) -> bool:
         return message.subject.startswith("[OK]")
 

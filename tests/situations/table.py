@@ -1,5 +1,6 @@
 """The situations. The service "web" runs on n1 and n2, and n1 has its address. A row causes faults with the methods
 of World, which repairs all of them when the row's seconds have passed."""
+from situations.hosts import HOSTS
 from situations.pairs import PAIRS, RETURNS
 from situations.sequences import SEQUENCES
 from situations.situation import Situation
@@ -105,4 +106,5 @@ WEATHER = [row._replace(patience_s=0.5, goal=None, tools=("ephor", "pair", "keep
     *(Situation(f"stall-{seconds}s", lambda w: w.stall("n1"), seconds) for seconds in (2, 1)),
 )]
 
-GROUPS = {"faults": FAULTS, "weather": WEATHER, "pairs": PAIRS, "returns": RETURNS, "sequences": SEQUENCES}
+GROUPS = {"faults": FAULTS, "weather": WEATHER, "pairs": PAIRS, "hosts": HOSTS, "returns": RETURNS,
+          "sequences": SEQUENCES}

@@ -13,9 +13,11 @@ from collections.abc import Callable
 from typing import Any
 
 from lab import VIP as VIP, Lab, claim, wait_for
+from overlaps import find_overlaps
 from situations.scores import Message, Request
 from situations.situation import Situation
 from situations.witnesses import PAGER_PORT, Client, HolderCounter, Mail, Pager, Receiver
+from traffic import Traffic
 
 NODES = ("n1", "n2")
 GATEWAY = "c1"  # The lab has this machine also if no controller runs there.
@@ -62,6 +64,9 @@ class Contender:
     def kill_leader(self) -> None:
         """The leading controller dies."""
 
+    def kill_controllers(self) -> None:
+        """All controllers crash, while their machines go on."""
+
     def is_recovery(self, message: Message) -> bool:
         return False
 
@@ -77,6 +82,7 @@ class World:
         self.unplugged: set[str] = set()
         self.began = 0.0
         self.client = Client(VIP, row.patience_s)
+        self.traffic: Traffic | None = None
         self.repairs = contextlib.ExitStack()
 
     # ---- the course of a situation
@@ -151,6 +157,12 @@ class World:
     def holder(self) -> str:
         """The node that has last answered the client."""
         return next(request.node for request in reversed(self.client.requests) if request.node)
+
+    def list_doubles(self) -> list[float]:
+        """Returns the periods in which two machines have answered, by ARP or from their containers."""
+        overlaps = find_overlaps(self.traffic.take_passages()) if self.traffic else []
+        times = (*self.holders.doubles, *(passage.sent for passage in overlaps))
+        return sorted({(at - self.began) // HolderCounter.PERIOD_S * HolderCounter.PERIOD_S for at in times})
 
     def count_restarts(self) -> int:
         return sum(len(path.read_text().splitlines()) for path in self.path().glob("*/restarts"))
@@ -312,13 +324,23 @@ class World:
         self.path(node, "bad-disk").touch()
         self.break_service(node)
 
-    def reload_firewall(self, node: str) -> None:
-        run(*self.in_network(node), "nft", "flush ruleset")
+    def kill_controllers(self) -> None:
+        self.contender.kill_controllers()
+
+    def publish_containers(self) -> None:
+        self.traffic = Traffic(self.lab, self.nodes, versions=[4])
+        self.traffic.connect_to(self.holder())
+
+    def list_firewall(self, node: str) -> str:
+        return subprocess.check_output([*self.in_network(node), "nft", "list ruleset"], text=True)
+
+    def reload_firewall(self, node: str, rules: str) -> None:
+        run(*self.in_network(node), "nft", "-f", "-", text=f"flush ruleset\n{rules}")
 
     def flush_addresses(self, node: str) -> None:
         self.ip(node, "addr flush dev eth0", f"addr add {ADDRESSES[node]}/24 dev eth0")
 
-    def restart_interface(self, node: str) -> None:
+    def restart_interface(self, node: str, seconds: float = 1) -> None:
         self.ip(node, "addr flush dev eth0", "link set eth0 down")
-        self.wait(1)
+        self.wait(seconds)
         self.ip(node, "link set eth0 up", f"addr add {ADDRESSES[node]}/24 dev eth0")
