@@ -637,6 +637,7 @@ components:
         fit: {type: boolean, description: It can take over}
         unfit_reason: {type: string}
         unready_reason: {type: string}
+        warning: {type: string, description: 'A flaw of its node that decides nothing, such as a missing route, with the remedy'}
         lag: {type: integer, description: 'Of a replicated service, if known: what the member lacks of the last recorded position of the primary'}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         since: {$ref: '#/components/schemas/Moment'}
@@ -747,7 +748,7 @@ components:
           type: object
           required: [name, leader, term, leading, rules, policy_index, policy_digest, paused, pauses, calm, storage_ok, at]
           properties: {name: {type: [string, 'null']}, leader: {type: [string, 'null']}, term: {type: integer}, leading: {type: boolean}, quorum: {type: [object, 'null'], required: [voters, reached, needed, leaderless_since], properties: {voters: {type: integer}, reached: {type: integer, description: 'Including this controller'}, needed: {type: integer}, leaderless_since: {$ref: '#/components/schemas/Moment'}}, description: 'null: the voters are not known'}, weak_points: {type: array, items: {type: object, required: [services, text], properties: {services: {type: integer}, text: {type: string}}}, description: 'Single failures of Ephor itself that would interrupt so many services'}, paused: {type: [object, 'null']}, pauses: {type: array, items: {type: object, required: [object, author, reason, since, until]}, description: Pauses of single objects}, profile: {type: object, required: [configured, active, fallback], properties: {configured: {enum: [default, fast]}, active: {enum: [default, fast]}, fallback: {type: [object, 'null'], required: [reason, since, until], description: 'To the default timing, after an overload'}}}, at: {$ref: '#/components/schemas/Moment'}}
-        controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, frozen, file_differs, rules, version, diagnosis]}}
+        controllers: {type: array, items: {type: object, required: [name, seat, there, looks, sees, trouble, warning, frozen, file_differs, rules, version, diagnosis]}}
         state: {$ref: '#/components/schemas/State'}
         headline: {type: string}
         summary: {type: object, required: [services, nodes, problems, causes], properties: {services: {type: object, description: Number in each state}, nodes: {type: object}, problems: {type: integer, description: 'Total number; the list has at most 200'}, new: {type: integer, description: Causes that are not handled}, acknowledged: {type: integer}, tolerated: {type: integer}, recovering: {type: integer, description: Causes that were repaired while their consequences await their checks}, planned: {type: integer, description: Causes in downtime or maintenance}, causes: {type: array, items: {type: object, required: [cause, help, services, examples]}, description: 'Services that are not ok, grouped by the cause that their checks report'}}}

@@ -147,6 +147,7 @@ FAST_UNITS = \
 	test_schedule \
 	test_series \
 	test_series_store \
+	test_setup_warnings \
 	test_shared_bytes \
 	test_short_leases \
 	test_simulation_size \
@@ -455,6 +456,7 @@ test_roll_replicated_SOURCES = tests/unit/test_roll_replicated.c
 test_roll_replicated_CFLAGS = $(WITH_LITERALS)
 test_schedule_SOURCES = tests/unit/test_schedule.c
 test_series_SOURCES = tests/unit/test_series.c
+test_setup_warnings_SOURCES = tests/unit/test_setup_warnings.c
 test_series_store_SOURCES = tests/unit/test_series_store.c tests/ctl/stage_policy.c
 test_series_store_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=loop_work \
 	-Wl,--wrap=statvfs -Wl,--wrap=statvfs64

@@ -66,6 +66,9 @@
 #   -> keeps NODE               That node has asked for all that it may be promised.
 #   -> unheard [NODE...]        These peers do not answer on their ports.
 #
+# ephor-node may send this at any time after "ready", to one controller. Earlier controllers only log it.
+#   restored TEXT...            It has put back what another program removed. TEXT continues "ephor-node has restored".
+#
 # Before any answer the node may send:
 #   frozen WHY... | thawed      An operator has created or removed the file "freeze".
 #   leaving | staying           The machine is shutting down, or no longer is. A session starts with "staying".

@@ -4,9 +4,17 @@
 #           command COUNT       what it would run: COUNT lines follow, one word each, and the parameters
 #                               of a resource agent behind them; of its actions only "validate-all",
 #                               which changes nothing, is run
-#           end
+#           end [WORD...]       the words ask for warnings, and earlier versions ignore them:
+#               routes          can replies from the addresses leave?
+#               binds           the service runs on standbys, too: could it bind without the addresses?
+#               commands        commands prepare a new holder, so a standby may differ from it
+#               PORT=ADDR       another member has this socket
 #   node:   ready               nothing speaks against it
 #           unready WHY...      the first thing that does
+#   and before "ready", if the words ask for it:
+#           bound PORT=ADDR...  these sockets need the address, or ip_nonlocal_bind
+#           warn TEXT...        a flaw with which the member may still serve
+#           hint TEXT...        if the member fails, this may be why
 # Where it cannot be told, nothing is said against it.
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL
@@ -21,7 +29,7 @@ for p in /usr/sbin/ip /sbin/ip /usr/bin/ip /bin/ip; do [ -n "$ip" ] || [ ! -x $p
 
 # One run of this program answers for all services of a node, which may be thousands. What holds for the
 # whole node is therefore looked up once.
-room='' devices=' ' foreign=''
+room='' devices=' ' foreign='' present=' '
 
 # An order has to be remembered before it is carried out, and a leader before it is obeyed.
 can_remember() {
@@ -54,6 +62,7 @@ can_use_device() { # DEV
     devices="$devices$1 "
 }
 note_foreign() { # the words of a line of "ip -o addr", which has the marks of Ephor's addresses
+    present="$present${4%/*} "
     case "$* " in
     *" $2:ephor"* | *" $2:eph\\ "* | *" $2:e\\ "* | *" $2:\\ "* | *"/32 metric 74907490 "*) ;;
     *"/128 "*" nodad "*"valid_lft "[0-9]*) ;;
@@ -189,10 +198,136 @@ can_run_systemctl() { # OPTION... VERB UNIT...
     done
 }
 
-reason='' idle=yes # with nothing to hold or run
+is_present() { case $present in *" $1 "*) return 0 ;; esac; return 1; }
+is_asked() { case $asked in *" $1 "*) return 0 ;; esac; return 1; }
+read_setting() { value=''; { read -r value <"/proc/sys/net/$1"; } 2>/dev/null; } # -> $value
+
+split_address() { # ADDR -> $numbers, each of $width bits and followed by a blank
+    numbers='' width=8 separator=. radix='' rest=$1
+    case $1 in *:*) width=16 separator=: radix=0x0 ;; esac
+    case $1 in *::*)
+        while :; do
+            case $rest in *:*:*:*:*:*:*:*) break ;; esac
+            rest=${rest%%::*}:::${rest#*::}
+        done ;;
+    esac
+    rest=$rest$separator
+    while [ -n "$rest" ]; do
+        numbers="$numbers$radix${rest%%"$separator"*} " rest=${rest#*"$separator"}
+    done
+}
+covers() { # NETWORK/LENGTH ADDR
+    case $1$2 in default* | *:*.*) return 0 ;; esac
+    split_address "${1%/*}"
+    network=$numbers bits=${1#*/}
+    split_address "$2"
+    for number in $numbers; do
+        [ "$bits" -gt 0 ] || break
+        [ $(((number ^ ${network%% *}) >> (bits < width ? width - bits : 0))) -eq 0 ] || return 1
+        network=${network#* } bits=$((bits - width))
+    done
+}
+# Prints the networks that replies from DEV can reach, or "default" if that is unknown. All tables count, because
+# a rule or a VRF may select any of them.
+list_networks() { # FAMILY DEV
+    # Packets for an address on lo or a dummy arrive elsewhere. An interface that is down has no routes.
+    case $($ip -o link show dev "$2") in *LOOPBACK* | *NOARP*) false ;; *[\<,]UP[,\>]*) ;; *) false ;; esac ||
+        { say default; return; }
+    read_setting ipv4/conf/all/rp_filter
+    filter=$value
+    read_setting "ipv4/conf/$2/rp_filter"
+    case $1$filter$value in -401 | -410 | -411) is_strict=yes ;; *) is_strict='' ;; esac
+    count=0
+    { $ip -o "$1" route show table all type unicast || say "default dev $2"; } | while read -r target route; do
+        count=$((count + 1))
+        [ $count -le 200 ] || { say default; break; } # A router may have a million.
+        case " $route " in
+        *" via "*" dev $2 "* | *" nhid "*) say default; break ;; # Clients may be behind that gateway.
+        *" dev $2 "*) ;;
+        *) [ -z "$is_strict" ] || continue ;;
+        esac
+        case $target in default | */*) say "$target" ;; esac
+    done
+}
+known_networks=''
+has_route_back() { # ADDR DEV
+    case $1 in fe[89ab]?:* | *[!0-9a-f.:]*) return 0 ;; *:*) family=-6 ;; *) family=-4 ;; esac
+    case $known_networks in
+    *"<$family$2>"*) ;;
+    *) known_networks="$known_networks<$family$2>$(list_networks $family "$2" 2>/dev/null)" ;;
+    esac
+    networks=${known_networks#*"<$family$2>"}
+    networks=${networks%%<*}
+    case $networks in *default*) return 0 ;; esac
+    for target in $networks; do
+        ! covers "$target" "$1" || return 0
+    done
+    return 1
+}
+warn_of_route() { # ADDR DEV
+    is_present "$1" || ! is_asked commands || return 0
+    has_route_back "$1" "$2" ||
+        warning="warn replies from $1 have no route through $2: add one permanently, like 'ip route add NETWORK dev $2'"
+}
+
+# Prints PORT=ADDR for each listening TCP socket, or only PORT= if it could be bound without the address. Before
+# Linux 5.10 that cannot be told.
+list_sockets() {
+    $limit ss -HOltn --inet-sockopt | while read -r _ _ _ socket options; do
+        host=${socket%:*}
+        host=${host#\[}
+        host=${host%%[]%]*}
+        case $options in *freebind* | *transparent*) host='' ;; *inet-sockopt*) ;; *) host='' ;; esac
+        printf '%s ' "${socket##*:}=${host#::ffff:}"
+    done
+}
+sockets=''
+note_sockets() { # ADDR -> $port of one of them, and $bound
+    [ -n "$sockets" ] || sockets=" $(list_sockets 2>/dev/null </dev/null)"
+    port='' rest=$sockets
+    while :; do
+        case $rest in *"=$1 "*) ;; *) return ;; esac
+        port=${rest%%"=$1 "*} rest=${rest#*"=$1 "}
+        port=${port##* }
+        [ ${#bound} -lt 190 ] || return 0
+        case "$bound " in *" $port=$1 "*) ;; *) bound="$bound $port=$1" ;; esac
+    done
+}
+# A socket on the holder proves nothing, because servers such as BIND follow the addresses of their machine.
+warn_of_binding() { # ADDR, after note_sockets
+    ! is_present "$1" || return 0
+    case $1 in *:*) version=ipv6 ;; *) version=ipv4 ;; esac
+    read_setting $version/ip_nonlocal_bind
+    [ "$value" = 0 ] || return 0
+    remedy="set the sysctl net.$version.ip_nonlocal_bind = 1 on all members"
+    if [ -n "$port" ] && ! is_asked commands; then
+        warning="warn a server is bound to $1 port $port, and cannot start again without that address: $remedy"
+        return
+    fi
+    for word in $asked; do
+        case $sockets in *" ${word%=*}="*) continue ;; esac
+        [ "${word#*=}" != "$1" ] ||
+            hint="hint another member binds to $1 port ${word%=*}, which a standby cannot: $remedy"
+    done
+}
+say_warnings() { # WORDS
+    asked=" $1 " warning='' hint='' bound=''
+    set -f
+    for name in $names; do
+        [ -n "$warning" ] || ! is_asked routes || warn_of_route "${name%%@*}" "${name#*@}"
+        is_asked binds || continue
+        note_sockets "${name%%@*}"
+        [ -n "$warning" ] || warn_of_binding "${name%%@*}"
+    done
+    set +f
+    [ -z "$bound" ] || say "bound$bound"
+    [ -z "$warning$hint" ] || say "${warning:-$hint}"
+}
+
+reason='' names='' idle=yes # with nothing to hold or run
 while read -r verb a b; do
     case $verb in
-    address) idle=''; [ -n "$reason" ] || can_hold "$a" "$b" || reason=$why ;;
+    address) idle='' names="$names $a@$b"; [ -n "$reason" ] || can_hold "$a" "$b" || reason=$why ;;
     command)
         case $a in '' | *[!0-9]*) exit 1 ;; esac
         idle=''
@@ -205,8 +340,8 @@ while read -r verb a b; do
         ;;
     end)
         [ -n "$reason$idle" ] || can_remember || reason=$why
-        if [ -n "$reason" ]; then say "unready $reason"; else say ready; fi
-        reason='' idle=yes
+        if [ -n "$reason" ]; then say "unready $reason"; else say_warnings "$a $b"; say ready; fi
+        reason='' names='' idle=yes
         ;;
     *) exit 1 ;;
     esac

@@ -270,6 +270,7 @@ static void on_beat(void *data)
     commands_run(actor);
     local_programs_run(actor);
     providers_run(actor);
+    nodes_report_repairs(actor);
     readiness_run(actor);
     remote_checks_run(actor);
     roll_commands_run(actor);

@@ -472,6 +472,8 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         promises_read_keeps(node, copy + 6);
     else if (text_starts_with(copy, "unheard"))
         promises_read_unheard(node, copy + 7);
+    else if (text_starts_with(copy, "restored "))
+        node_note_repair(node, copy + 9);
     else if (text_starts_with(copy, "guardless "))
         node_guardless(node, copy + 10);
     else if (text_starts_with(copy, "ports "))

@@ -33,6 +33,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/node_duties.c \
 	orchestrator/actor/node_logins.c \
 	orchestrator/actor/node_reach.c \
+	orchestrator/actor/node_repairs.c \
 	orchestrator/actor/node_session.c \
 	orchestrator/actor/node_standing.c \
 	orchestrator/actor/outbox.c \
@@ -52,6 +53,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/positions.h \
 	orchestrator/actor/verify.c \
 	orchestrator/actor/verify.h \
+	orchestrator/actor/member_warnings.c orchestrator/actor/member_warnings.h \
 	orchestrator/actor/readiness.c \
 	orchestrator/actor/readiness.h \
 	orchestrator/actor/remote_check.h \

@@ -57,6 +57,13 @@ struct node_promises { /* See lease_promises.h. */
     char unheard[NAME_SIZE]; /* a working node that does not answer it; "": there is none */
 };
 
+struct node_repairs {         /* See node_repairs.c. */
+    char text[TEXT_SIZE + 1]; /* This is the latest one. */
+    int64_t wall_ms;
+    uint32_t unlogged, unreported; /* So many still have to reach the system log and the journal. */
+    int64_t paid_ms;               /* The lines so far have used up the rate until then. */
+};
+
 enum node_phase {
     NODE_WAITING,
     NODE_CONNECTING,
@@ -155,6 +162,7 @@ struct actor_node {
     bool has_old_gate;          /* which does not know what a cluster is */
     size_t address_count;       /* that it may have to hold, as readiness has counted them */
     unsigned chatter;           /* lines of this channel that are not of the protocol */
+    struct node_repairs repairs;
     struct inquiry inquiry;
     struct remote_checks remote_checks;
 };
@@ -222,6 +230,10 @@ void node_note_address_count(struct actor_node *node, size_t count);
 void node_guardless(struct actor_node *node, const char *why);
 void nodes_report(struct actor *actor); /* again, which ones can be worked on */
 void node_send_status(struct actor_node *node);
+
+/* ---- node_repairs.c */
+void node_note_repair(struct actor_node *node, const char *text);
+void nodes_report_repairs(struct actor *actor); /* those that had to wait */
 
 /* ---- node_clocks.c */
 /* A node has read this on its clock, and that is heard now; before it replaces what was heard last.

@@ -152,6 +152,20 @@ void outbox_ready(struct actor *actor, Ephor__Readiness *ready)
     add_report(actor, FACT_OF(READY, ready, ready));
 }
 
+void outbox_repair(struct actor *actor, Ephor__Repair *repair)
+{
+    add_report(actor, FACT_OF(REPAIR, repair, repair));
+}
+
+size_t outbox_count_repairs(const struct actor *actor, const char *node)
+{
+    size_t count = 0;
+    for (const struct report *report = actor->reports; report != NULL; report = report->next)
+        count += report->fact->body_case == EPHOR__FACT__BODY_REPAIR &&
+                 strcmp(report->fact->repair->node, node) == 0;
+    return count;
+}
+
 void outbox_roll(struct actor *actor, Ephor__RollReport *report)
 {
     add_report(actor, FACT_OF(ROLL_REPORT, roll_report, report));

@@ -27,6 +27,8 @@ void outbox_outcome(struct actor *actor, struct pending_order *pending, Ephor__R
                     const char *text);
 void outbox_reach(struct actor_node *node, bool reachable, const char *text);
 void outbox_ready(struct actor *actor, Ephor__Readiness *ready);
+void outbox_repair(struct actor *actor, Ephor__Repair *repair);
+size_t outbox_count_repairs(const struct actor *actor, const char *node);
 void outbox_roll(struct actor *actor, Ephor__RollReport *report);
 void outbox_positions(struct actor *actor, Ephor__Positions *positions);
 bool outbox_has_ready(const struct actor *actor, const char *node); /* not in the log yet */

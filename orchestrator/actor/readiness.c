@@ -8,6 +8,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/fence_devices.h"
 #include "orchestrator/actor/lease_ports.h"
+#include "orchestrator/actor/member_warnings.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -60,6 +61,7 @@ static void report_findings(struct actor_node *node)
     struct actor *actor = node->actor;
     Ephor__Readiness ready = EPHOR__READINESS__INIT;
     Ephor__MemberReady members[READY_MAX], *pointers[READY_MAX];
+    Ephor__MemberWarning warnings[READY_MAX];
     ready.node = node->name;
     ready.members = pointers;
     for (size_t i = next_member(node, 0); i < actor->member_count; i = next_member(node, i + 1)) {
@@ -75,6 +77,8 @@ static void report_findings(struct actor_node *node)
         if (finding->text != NULL)
             member->text = finding->text;
         member->of_setup = finding->is_of_setup;
+        if (actor->rules >= RULES_ALONE)
+            member->warning = member_warning_report(finding, &warnings[ready.n_members]);
         finding->is_new = false;
         if (++ready.n_members == READY_MAX)
             send_findings(node, &ready);
@@ -133,13 +137,15 @@ static bool ask_member(struct actor_node *node)
     Ephor__Service *service = actor_service_of(node->actor, node->inquiry.member);
     const Ephor__Action *const actions[] = {service->start, service->stop, service->restart,
                                             service->promote, service->demote};
-    char line[CHANNEL_LINE_MAX];
-    bool fits = true;
+    char line[CHANNEL_LINE_MAX], end[CHANNEL_LINE_MAX] = "end";
+    bool fits = true, has_address = false, has_provider = false;
     for (size_t i = 0; i < policy->n_vips && fits; i++) {
         if (policy->vips[i]->service != number ||
             !policy_sites_allow_vip(policy->vips[i], policy->nodes[node->number]))
             continue;
         node->inquiry.address_count++;
+        has_address = true;
+        has_provider |= policy->vips[i]->provider != NULL;
         struct lease_name name =
             lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
         text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
@@ -149,8 +155,10 @@ static bool ask_member(struct actor_node *node)
         fits = ask_command(node->inquiry.channel, actions[i]);
     if (fits && node->actor->findings[node->inquiry.member].is_declined)
         fits = ask_agent(node->inquiry.channel, service);
+    if (has_address)
+        member_warning_ask(node, service, has_provider, end);
     ephor__service__free_unpacked(service, NULL);
-    return fits && channel_send(node->inquiry.channel, "end");
+    return fits && channel_send(node->inquiry.channel, end);
 }
 
 static void on_line(void *data, const char *line);
@@ -209,6 +217,9 @@ static void on_line(void *data, const char *line)
     struct actor_node *node = data;
     if (node->inquiry.verify != NULL) /* no question is open on the channel */
         return;
+    member_warning_read(node, line);
+    if (strcmp(line, "ready") == 0 || text_starts_with(line, "unready "))
+        member_warning_conclude(node);
     const char *ports_problem =
         lease_ports_service_problem(node, node->actor->findings[node->inquiry.member].service);
     if (strcmp(line, "ready") == 0 && ports_problem != NULL) {
@@ -283,10 +294,16 @@ void readiness_decline(struct actor *actor, const struct pending_order *start, c
     report_findings(node);
 }
 
+static void free_finding(const struct finding *finding)
+{
+    free(finding->text);
+    free(finding->warning);
+}
+
 static void forget_policy(struct actor *actor)
 {
     for (size_t i = 0; i < actor->member_count; i++)
-        free(actor->findings[i].text);
+        free_finding(&actor->findings[i]);
     free(actor->findings);
     free(actor->service_places);
     shared_bytes_drop(actor->shared_policy);
@@ -361,7 +378,7 @@ static void carry_findings(struct actor *actor, const struct finding *old, size_
         const struct actor_node *node = by_previous[old[i].node];
         places[i] = node == NULL ? actor->member_count : find_member(node, old[i].service, from);
         if (node == NULL || places[i] == actor->member_count) {
-            free(old[i].text);
+            free_finding(&old[i]);
             continue;
         }
         actor->findings[places[i]] = old[i];

@@ -6,10 +6,11 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/proto/shared_bytes.h"
 
-struct finding {      /* could this member take its service over? */
-    char *text;       /* why not; NULL: it could */
-    uint32_t service; /* by number */
-    uint16_t node;    /* likewise */
+struct finding {                    /* could this member take its service over? */
+    char *text;                     /* why not; NULL: it could */
+    struct member_warning *warning; /* See member_warnings.h; NULL: It has never had one. */
+    uint32_t service;               /* by number */
+    uint16_t node;                  /* likewise */
     bool is_known : 1;
     bool is_new : 1;      /* not told yet */
     bool is_declined : 1; /* by its resource agent, which is asked whether that has changed */

@@ -87,8 +87,10 @@ struct census_change { /* of what all observers say about one check; see struct 
 
 struct member_ready { /* of the member of this service on one node, as that node says */
     const char *service;
-    const char *text; /* why it could not take over; "": it could */
-    bool is_of_setup; /* the text is what replication.verify has found */
+    const char *text;    /* why it could not take over; "": it could */
+    bool is_of_setup;    /* the text is what replication.verify has found */
+    bool is_hint;        /* See struct member_more for these two. */
+    const char *warning; /* NULL: It is unchanged. */
 };
 
 struct member_position { /* what the position command of one member printed: position.h */

@@ -265,6 +265,8 @@ struct member_more { /* More state, for members that have failed or were restart
     uint8_t shared_cause;        /* enum rule: see shared_cause.h */
     bool has_lapsed;             /* It lost its addresses, but not its checks (lapses.h). */
     char unready[TEXT_SIZE]; /* why it could not take over, as its node reports; "": It could. */
+    char warning[LINE_SIZE]; /* This flaw of its node may do no harm, so no rule reads it. */
+    bool is_hint; /* The warning matters only while the member fails, which it may explain. */
 };
 
 struct tie {

@@ -135,9 +135,14 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
 {
     if (m->n_members > READY_MAX)
         return false;
-    for (size_t i = 0; i < m->n_members; i++)
-        members[i] = (struct member_ready){m->members[i]->service, m->members[i]->text,
-                                           m->members[i]->of_setup};
+    for (size_t i = 0; i < m->n_members; i++) {
+        const Ephor__MemberWarning *warning = m->members[i]->warning;
+        members[i] = (struct member_ready){.service = m->members[i]->service,
+                                           .text = m->members[i]->text,
+                                           .is_of_setup = m->members[i]->of_setup,
+                                           .is_hint = warning != NULL && warning->is_hint,
+                                           .warning = warning == NULL ? NULL : warning->text};
+    }
     fact->kind = FACT_READY;
     fact->ready.controller = m->controller;
     fact->ready.node = m->node;

@@ -21,17 +21,32 @@ static void spend_budget(struct core *core, const Ephor__Repair *r)
     stale_service(core, service);
 }
 
+static void journal_restored(const Ephor__Repair *r, const char *when, struct effects *effects)
+{
+    char text[LINE_SIZE], others[48] = "";
+    text_sanitize(text, sizeof(text), r->restored, strlen(r->restored));
+    if (r->count > 1)
+        text_format(others, sizeof(others), ", the last of %u repairs", r->count);
+    journal_add(effects, SEVERITY_WARNING, EVENT_NODE, r->node,
+                "ephor-node has restored %s (at %s%s)", text, when, others);
+}
+
 void repair_facts_apply(struct core *core, const Ephor__Repair *r, struct effects *effects)
 {
     char object[ID_SIZE], text[TEXT_SIZE], when[40], times[40] = "";
     bool is_vip = r->vip[0] != '\0';
-    if (!text_is_name(is_vip ? r->vip : r->service) || !text_is_name(r->node) ||
+    bool is_by_node = r->restored[0] != '\0';
+    if ((!is_by_node && !text_is_name(is_vip ? r->vip : r->service)) || !text_is_name(r->node) ||
         r->n_wall_ms == 0) {
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "log",
                     "the record of a repair is damaged");
         return;
     }
     text_from_wall(when, sizeof(when), r->wall_ms[0]);
+    if (is_by_node) {
+        journal_restored(r, when, effects);
+        return;
+    }
     if (r->count > 1)
         text_format(times, sizeof(times), " %u times, last", r->count);
     if (is_vip) {

@@ -1,5 +1,6 @@
 /* What a keeper has done without a leader (quorum/pair/repairs.h) enters the journal and the
- * budget of restarts. */
+ * budget of restarts. What ephor-node has restored (actor/node_repairs.c) only enters the journal.
+ */
 #ifndef MACHINE_REPAIR_FACTS_H
 #define MACHINE_REPAIR_FACTS_H
 

@@ -18,6 +18,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/roll_work.c orchestrator/quorum/roll_work.h \
 	orchestrator/quorum/members/certificate.c orchestrator/quorum/members/certificate.h \
 	orchestrator/quorum/members/cluster.c orchestrator/quorum/members/cluster.h \
+	orchestrator/quorum/members/self_test.c orchestrator/quorum/members/self_test.h \
 	orchestrator/quorum/members/votes.c orchestrator/quorum/members/votes.h \
 	orchestrator/quorum/pair/resignation.c orchestrator/quorum/pair/resignation.h \
 	orchestrator/quorum/members/cluster_feed.c \
@@ -32,6 +33,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/members/saved_controllers.c orchestrator/quorum/members/saved_controllers.h \
 	orchestrator/quorum/mesh/mesh.c orchestrator/quorum/mesh/mesh.h \
 	orchestrator/quorum/mesh/mesh_accept.c orchestrator/quorum/mesh/mesh_accept.h \
+	orchestrator/quorum/mesh/mesh_probe.c orchestrator/quorum/mesh/mesh_probe.h \
 	orchestrator/quorum/mesh/mesh_connect.c orchestrator/quorum/mesh/mesh_connect.h \
 	orchestrator/quorum/mesh/mesh_peer.c orchestrator/quorum/mesh/mesh_peer.h \
 	orchestrator/quorum/observer/observer.c orchestrator/quorum/observer/observer.h \

@@ -25,6 +25,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/roll_body.c orchestrator/status/api/roll_body.h \
 	orchestrator/status/view/policy_blame.c orchestrator/status/view/policy_blame.h \
 	orchestrator/status/view/resolver_problem.c \
+	orchestrator/status/view/setup_warnings.c orchestrator/status/view/setup_warnings.h \
 	orchestrator/status/view/roll_progress.c orchestrator/status/view/roll_progress.h \
 	orchestrator/status/pages/page_roll.c \
 	orchestrator/status/api/api_profile.c \

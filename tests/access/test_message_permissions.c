@@ -121,6 +121,9 @@ TEST(nothing_else_is_taken, .rows = COUNT_OF(senders))
         const ProtobufCFieldDescriptor *kind = &ephor__fact__descriptor.fields[i];
         Ephor__RollRequest start = {.verb = EPHOR__ROLL_VERB__ROLL_START};
         Ephor__Fact fact = {.body_case = kind->id, .roll_request = &start};
+        Ephor__Repair of_keeper = EPHOR__REPAIR__INIT;
+        if (fact.body_case == EPHOR__FACT__BODY_REPAIR)
+            fact.repair = &of_keeper;
         ck_assert_msg(may_propose(senders[_i].role, caller, &fact) ==
                           text_has_word(senders[_i].facts, kind->name),
                       "%s", kind->name);
@@ -164,4 +167,12 @@ TEST(without_a_passive_secret_the_empty_text_is_none)
     Ephor__Message m = {.body_case = EPHOR__MESSAGE__BODY_PASSIVE_RESULTS, .caller = TOKEN("")};
     quorum.callers.passive_secret[0] = '\0';
     ck_assert(!may_send(EPHOR__ROLE__STATUS, &m));
+}
+
+TEST(only_the_actor_reports_what_a_node_has_restored, .rows = COUNT_OF(senders))
+{
+    Ephor__Repair repair = {.restored = (char[]){"its rules"}};
+    ck_assert_int_eq(
+        may_propose(senders[_i].role, TOKEN("admin"), FACT_OF(REPAIR, repair, &repair)),
+        senders[_i].role == EPHOR__ROLE__ACTOR);
 }

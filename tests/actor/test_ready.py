@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The program that is asked whether services could be taken over, ready.sh, by itself and behind the
 gate. In the manner of test_scripts.py."""
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -106,11 +107,88 @@ def test_addresses_of_others_are_told(shell):
         claim(own in addresses(), "it was changed")
 
 
+def warnings(shell, address, words, program=Program):
+    p = program(shell, "ready.sh")
+    p.send(f"address {address}", f"end {words}")
+    lines = []
+    while (line := p.any_line()) != "ready":
+        claim(line and not line.startswith("unready"), f"{address}: {lines}, {line}")
+        lines.append(line)
+    p.close()
+    return " / ".join(lines)
+
+
+STRICT = "echo 1 >/proc/sys/net/ipv4/conf/lan/rp_filter"
+ROUTES = (  # the address, the setup, and whether replies can leave
+    ("10.5.1.9", "true", False),
+    ("10.5.1.9", "ip addr add 10.5.0.1/23 dev lan", True),
+    ("10.5.2.9", "ip addr add 10.5.0.1/23 dev lan", False),
+    ("10.5.1.9", "ip route add 10.5.1.0/24 dev lan table 7", True),
+    ("10.5.1.9", "ip route add blackhole 10.5.1.0/24 table 8", False),
+    ("10.5.1.9", f"{STRICT}; ip route add 10.3.0.0/16 via 10.4.0.1 dev lan onlink", True),
+    ("10.5.1.9", "ip route add default dev wan", True),
+    ("10.5.1.9", f"{STRICT}; ip route add default dev wan", False),
+    ("10.5.1.9", "ip link set lan arp off", True),
+    ("fd05:0:0:1::9", "ip route add default dev lan", False),
+    ("fd05:0:0:1::9", "ip route add fd05::/63 dev lan", True),
+    ("fd05::2:a:b:c:9", "ip route add fd05::/63 dev lan", False),
+    ("fd05::9", "ip route add fd05::9/128 dev lan", False),
+    ("fd05::9", f"{STRICT}; ip route add default via fe80::1 dev wan", True),
+    ("fe80::9", "true", True),
+)
+
+
+def test_a_missing_route_back_is_a_warning(shell):
+    for address, setup, has_route in ROUTES:
+        scripts.here("sh", "-ec", "ip link add lan type veth peer name wan; ip link set lan up; ip link set wan up; "
+                     f"for d in all lan; do echo 0 >/proc/sys/net/ipv4/conf/$d/rp_filter; done; {setup}")
+        got = warnings(shell, f"{address} lan", "routes")
+        claim(got == "" if has_route else got.startswith(f"warn replies from {address}"), f"{address}, {setup}: {got}")
+        scripts.here("ip", "link", "del", "lan")
+    for address, words in (("10.5.1.9 lo", "routes"), ("10.5.1.9 eth0", "binds"), ("10.5.1.9 eth0", "commands routes")):
+        claim(warnings(shell, address, words) == "", f"{address}, {words}")
+    scripts.here("ip", "addr", "add", "10.5.1.9/32", "dev", "eth0", "label", "eth0:ephor")
+    install(shell, "address 10.5.1.9 eth0")
+    claim("no route" in warnings(shell, "10.5.1.9 eth0", "commands routes", gate.Gated), "on the holder")
+
+
+LISTENER = """import socket, sys
+s = socket.socket(socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET)
+s.setsockopt(socket.SOL_IP, 15, int(sys.argv[2]))  # IP_FREEBIND
+s.bind((sys.argv[1], 80))
+s.listen()
+print(flush=True)
+sys.stdin.read()
+"""
+
+
+def test_a_server_that_needs_nonlocal_bind_is_a_warning(shell):
+    def expect(words, wanted):
+        got = warnings(shell, f"{address} eth0", words)
+        claim(got.split(" port ", maxsplit=1)[0] == wanted, f"{address}, {words}: {got}")
+
+    for address, version, is_free in (("10.9.0.100", 4, False), ("fd00::5", 6, False), ("10.9.0.100", 4, True)):
+        setting, other = f"/proc/sys/net/ipv{version}/ip_nonlocal_bind", f"binds 80={address}"
+        bound = "" if is_free else f"bound 80={address}"
+        expect("binds", "")
+        expect(other, f"hint another member binds to {address}")
+        scripts.here("sh", "-c", f"echo 1 >{setting}")
+        expect(other, "")
+        with subprocess.Popen(["ip", "netns", "exec", scripts.NS, sys.executable, "-c", LISTENER, address, str(int(is_free))],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as listener:
+            listener.stdout.readline()
+            expect(other, bound)
+            scripts.here("sh", "-c", f"echo 0 >{setting}")
+            expect(other, bound and f"{bound} / warn a server is bound to {address}")
+            expect("commands binds", bound)
+            expect("commands routes", "")
+
+
 def test_many_services_start_no_more_programs_than_one(shell):
     def programs(count):
         p = Program(shell, "ready.sh")
         for i in range(count):
-            p.send(*asks(f"10.9.1.{i + 1} eth0"))
+            p.send(f"address 10.9.0.{i + 100} eth0", "end routes binds")
             claim(p.any_line() == "ready", f"service {i}")
         with open(f"/proc/{p.process.pid}/stat", encoding="ascii") as file:
             faults = int(file.read().rsplit(")", 1)[1].split()[8])  # of the children that have ended

@@ -168,8 +168,8 @@ static void tell_ready(struct system sys, int32_t i, struct effects *effects)
 {
     const struct member *m = core_member(sys.core, i);
     struct member_ready member = {
-        service_name(core_service(sys.core, m->service)),
-        core_member_more(sys.core, m)->unready[0] == '\0' ? "no unit" : "", false};
+        .service = service_name(core_service(sys.core, m->service)),
+        .text = core_member_more(sys.core, m)->unready[0] == '\0' ? "no unit" : ""};
     struct fact fact = fact_of(sys, FACT_READY);
     fact.ready.controller = sys.core->leader;
     fact.ready.node = core_node(sys.core, m->node)->name;

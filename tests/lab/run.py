@@ -76,6 +76,7 @@ import replicated  # noqa: E402,F401
 import replicated_mysql  # noqa: E402,F401
 import replicated_redis  # noqa: E402,F401
 import routed  # noqa: E402,F401
+import setup_warnings  # noqa: E402,F401
 import shutdown  # noqa: E402,F401
 import sites  # noqa: E402,F401
 import stopping  # noqa: E402,F401

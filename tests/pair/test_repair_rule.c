@@ -130,6 +130,10 @@ TEST(restarts_without_a_leader_enter_the_journal_and_the_budget)
     repair_facts_apply(b.core, &repair, &b.effects);
     ck_assert(bench_told(&b, EVENT_MEMBER, "n1 ordered its restart 3 times, last at 1970"));
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, 0))->restarts.count, 2);
+    repair.restored = (char[]){"its rules"}; /* An actor must not be able to spend the budget. */
+    repair_facts_apply(b.core, &repair, &b.effects);
+    ck_assert(bench_told(&b, EVENT_NODE, "ephor-node has restored its rules (at 1970"));
+    ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, 0))->restarts.count, 2);
 }
 
 static const struct stalemate {

@@ -50,6 +50,8 @@ SUBJECTS = {
                       "lab/policy lab/predictions"),
     "providers": Subject("actor/providers/ etc/providers/ etc/bgp/ act*ports actions/node/port actions/scripts/routed",
                          "providers_* lab/clouds lab/routed lab/bgp lab/balancer"),
+    "readiness": Subject("actor/readiness actor/node_repairs *_warnings *self_test *mesh_probe actions/scripts/ready",
+                         "lab/setup_warnings"),
     "recovery": Subject("core/ actor/ diagnosis/ supervisor/ sys/process/ sys/loop/ ctl/drill/ *roll[._] "
                         "actions/scripts/order",
                         "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/*"),

@@ -38,6 +38,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/providers/provider_call.c orchestrator/actor/providers/provider_reply.c orchestrator/actor/providers/provider_validation.c \
 	orchestrator/actor/providers/providers.c \
+	orchestrator/actor/member_warnings.c orchestrator/actor/node_repairs.c \
 	orchestrator/actor/readiness.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/replies.c \
 	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \

@@ -52,7 +52,7 @@ static void resume(bool accepts_loss)
 
 static void report_setup(const char *node, const char *text)
 {
-    struct member_ready member = {"web", text, text[0] != '\0'};
+    struct member_ready member = {.service = "web", .text = text, .is_of_setup = text[0] != '\0'};
     bench_take(&b, (struct fact){.kind = FACT_READY, .ready = {b.core->leader, node, &member, 1}});
 }
 

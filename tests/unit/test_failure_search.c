@@ -114,8 +114,8 @@ static void disturb(struct core *core)
     struct simulation s = {.core = core, .forecast = &nothing, .effects = &effects};
     const struct member *m = core_member(core, (int32_t)pick(core->shape.members));
     const char *node = core_node(core, m->node)->name;
-    struct member_ready unready = {service_name(core_service(core, m->service)), "no program",
-                                   false};
+    struct member_ready unready = {.service = service_name(core_service(core, m->service)),
+                                   .text = "no program"};
     const struct fact facts[] = {
         {.kind = FACT_REQUEST, .request = {VERB_MAINTENANCE_ON, "", node, "ann", "", 0}},
         {.kind = FACT_REQUEST, .request = {VERB_PAUSE_OBJECT, unready.service, "", "ann", "", 0}},

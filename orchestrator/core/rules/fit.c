@@ -414,6 +414,27 @@ static bool apply_setup(struct core *core, int32_t member, const struct member_r
     return report->is_of_setup;
 }
 
+static void apply_warning(struct core *core, int32_t member, const struct member_ready *report,
+                          struct effects *effects)
+{
+    const struct member_more *old = core_member_more(core, core_member(core, member));
+    char object[ID_SIZE], text[LINE_SIZE] = "";
+    if (core->rules < RULES_ALONE || report->warning == NULL)
+        return;
+    text_copy(text, sizeof(text), report->warning);
+    if (strcmp(old->warning, text) == 0 && old->is_hint == report->is_hint)
+        return;
+    journal_member(core, member, object);
+    if (text[0] != '\0' && !report->is_hint)
+        journal_add(effects, SEVERITY_WARNING, EVENT_READY, object, "%s", text);
+    else if (old->warning[0] != '\0' && !old->is_hint && text[0] == '\0')
+        journal_add(effects, SEVERITY_INFO, EVENT_READY, object,
+                    "the warning about its setup has ended");
+    struct member_more *more = core_change_member(core, core_member(core, member));
+    memcpy(more->warning, text, sizeof(text));
+    more->is_hint = report->is_hint;
+}
+
 /* What the actor of an earlier leader found out comes too late: who leads now asks anew. */
 void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects)
 {
@@ -426,6 +447,7 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
         int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
         if (member == NONE)
             continue;
+        apply_warning(core, member, &f->ready.members[i], effects);
         bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);
         text_copy(text, sizeof(text), is_of_setup ? "" : f->ready.members[i].text);
         if (strcmp(core_member_more(core, core_member(core, member))->unready, text) == 0)

@@ -57,6 +57,8 @@ static void print_part(const json_t *member)
              : is_fit  ? "fit to take over"
                        : "not fit",
              note[0] != '\0' ? ": " : "", note, unready[0] != '\0' ? "; not ready: " : "", unready);
+    if (json_text(member, "warning")[0] != '\0')
+        out_line("      warning: %s", json_text(member, "warning"));
 }
 
 static void print_members(const struct ctl *ctl, const json_t *service)
@@ -177,6 +179,8 @@ static void why_controller(const json_t *controller)
     if (trouble[0] != '\0')
         printf(": ");
     out_line("%s", trouble);
+    if (json_text(controller, "warning")[0] != '\0')
+        out_line("warning: %s", json_text(controller, "warning"));
     print_diagnosis(controller, "");
 }
 

@@ -52,6 +52,8 @@ static void look_at_ephor(struct obstacles *o)
             add(o, "%s is frozen by a file 'freeze' there (%s); remove it first", name, frozen);
         if (trouble[0] != '\0')
             add(o, "the controller %s: %s; see 'ephorctl why %s'", name, trouble, name);
+        if (json_text(controller, "warning")[0] != '\0')
+            add(o, "the controller %s: %s", name, json_text(controller, "warning"));
     }
 }
 
@@ -95,6 +97,13 @@ static void look_at_target(struct obstacles *o)
         add(o, "it is warning on %s: %s", o->to, json_text(target, "text"));
 }
 
+static void look_at_setup(struct obstacles *o, const char *node)
+{
+    const json_t *member = json_find(json_object_get(o->service, "members"), "node", node);
+    if (json_text(member, "warning")[0] != '\0')
+        add(o, "on %s, %s", node, json_text(member, "warning"));
+}
+
 /* More work for a node does not help what is in trouble there. */
 static void look_at_others(struct obstacles *o)
 {
@@ -119,6 +128,8 @@ uint32_t drill_obstacles(const json_t *status, const json_t *service, const char
     look_at_node(&o, o.from);
     look_at_service(&o);
     look_at_target(&o);
+    look_at_setup(&o, o.from);
+    look_at_setup(&o, o.to);
     look_at_others(&o);
     return o.count;
 }

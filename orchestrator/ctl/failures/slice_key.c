@@ -109,6 +109,8 @@ static void add_member(struct slice_key *key, const struct core *core, const str
     more.was_cut_off &= more.stale_until_ms != 0;
     more.was_restarted &= more.stale_until_ms != 0;
     flatten_text(more.unready);
+    memset(more.warning, 0, sizeof(more.warning));
+    more.is_hint = false;
     add(key, &m, sizeof(m));
     add(key, &more, sizeof(more));
 }

@@ -153,6 +153,7 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
         if (members->members[i]->id != q->controller)
             feed->peers[feed->n_peers++] = feed_peer(q, members->members[i]);
     }
+    self_test_feed(q, feed);
     if (q->mesh == NULL)
         return;
     takeover_feed(q, feed);
@@ -177,5 +178,6 @@ void cluster_feed_free(Ephor__FeedState *feed)
     ephor__roll_cluster__free_unpacked(feed->hosts, NULL);
     free(feed->certificate);
     free(feed->peers);
+    free(feed->self_tests);
     free(feed->refused);
 }

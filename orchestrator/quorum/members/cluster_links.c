@@ -47,6 +47,8 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         resignation_on_talk(q, from, talk->resignation);
     else if (talk->body_case == EPHOR__TALK__BODY_AWAITS_PARTNER)
         q->left_out = (struct left_out){from, talk->awaits_partner, now_mono_ms()};
+    else if (talk->body_case == EPHOR__TALK__BODY_SELF_TEST)
+        self_test_receive(q, from, talk->self_test);
     ephor__talk__free_unpacked(talk, NULL);
 }
 
@@ -160,6 +162,7 @@ int cluster_open(struct quorum *q, const Ephor__Setup *setup, struct errbuf *e)
 void cluster_close(struct quorum *q)
 {
     cluster_drop_waiting(q);
+    self_test_close(q);
     mesh_free(q->mesh);
     certificate_close(&q->certificate);
     ephor__membership__free_unpacked(q->contacts, NULL);
@@ -189,6 +192,7 @@ static void link_members(struct quorum *q, const Ephor__Membership *members)
 
 void cluster_watch(struct quorum *q)
 {
+    self_test_run(q);
     if (q->unlink_ms != 0 && now_mono_ms() >= q->unlink_ms)
         link_members(q, engine_members(q->engine));
     if (q->mesh != NULL && certificate_watch(&q->certificate, now_mono_ms(), now_wall_ms() / 1000))

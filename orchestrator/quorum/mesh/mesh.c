@@ -26,6 +26,7 @@ static void free_peer(struct mesh_peer *peer)
 {
     for (int c = 0; c < MESH_CHANNELS; c++)
         mesh_outbound_free(peer->out[c]);
+    mesh_probe_stop(&peer->probe);
     free(peer);
 }
 

@@ -166,6 +166,9 @@ static void on_in_frame(void *data, const uint8_t *bytes, size_t size)
 {
     struct inbound *in = data;
     struct mesh *mesh = in->mesh;
+    struct mesh_peer *peer = mesh_find(mesh, in->from);
+    if (peer != NULL)
+        peer->probe.silent_rounds = 0;
     if (in->from == 0)
         on_hello(in, bytes, size);
     else

@@ -3,6 +3,7 @@
 #define QUORUM_MESH_MESH_PEER_H
 
 #include "orchestrator/quorum/mesh/mesh.h"
+#include "orchestrator/quorum/mesh/mesh_probe.h"
 #include "orchestrator/raft/raft.h"
 
 enum {
@@ -37,6 +38,7 @@ struct mesh_peer { /* another member */
     uint16_t port;
     struct outbound *out[MESH_CHANNELS]; /* NULL: not opened from here */
     struct mesh_certificate shown;
+    struct mesh_probe probe;
     char version[32]; /* from its last hello */
     char boot[40];    /* likewise */
 };

@@ -12,6 +12,7 @@
 #include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/view/lease_wait.h"
 #include "orchestrator/status/view/placement.h"
+#include "orchestrator/status/view/setup_warnings.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/process.h"
 
@@ -140,6 +141,7 @@ static void write_controllers(struct jsonw *w, const struct view *view)
         jsonw_bool(w, "looks", c->looks);
         jsonw_bool(w, "sees", core_sees(view->core, seat));
         jsonw_text(w, "trouble", trouble);
+        jsonw_text(w, "warning", setup_warning_of_controller(view, seat, trouble));
         jsonw_text(w, "frozen", c->frozen);
         jsonw_bool(w, "file_differs", core_file_differs(view->core, seat));
         jsonw_int(w, "rules", c->rules);
@@ -204,6 +206,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "unfit_reason", reason);
     core_is_ready(view->core, i, reason);
     jsonw_text(w, "unready_reason", reason);
+    jsonw_text(w, "warning", setup_warning_of_member(view->core, i));
     if (replication_lag(view->core, i) != POSITION_UNKNOWN)
         jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
     view_diagnose_member(view, i, &diagnosis);

@@ -185,9 +185,14 @@ static bool tells_something_new(const struct feed *feed, const Ephor__FeedState 
     const Ephor__FeedState *old = feed->state;
     if (old == NULL || old->leading != m->leading || old->leader != m->leader ||
         old->storage_ok != m->storage_ok || old->calm != m->calm || old->n_peers != m->n_peers ||
-        old->n_observers != m->n_observers || strcmp(old->storage_text, m->storage_text) != 0 ||
+        old->n_observers != m->n_observers || old->n_self_tests != m->n_self_tests ||
+        strcmp(old->storage_text, m->storage_text) != 0 ||
         strcmp(old->calm_text, m->calm_text) != 0)
         return true;
+    for (size_t i = 0; i < m->n_self_tests; i++)
+        if (old->self_tests[i]->n_closed_ports != m->self_tests[i]->n_closed_ports ||
+            strcmp(old->self_tests[i]->disk, m->self_tests[i]->disk) != 0)
+            return true;
     for (size_t i = 0; i < m->n_peers; i++)
         if (old->peers[i]->connected != m->peers[i]->connected ||
             strcmp(old->peers[i]->text, m->peers[i]->text) != 0)

@@ -144,6 +144,19 @@ static const char *choose_advice(const struct feed *feed, const struct quorum_lo
              "are permanently lost, stop ephord here and run 'ephorctl cluster recover'");
 }
 
+/* A firewall that also ends established connections looks like a machine that is off. */
+bool quorum_loss_advise_port(const struct feed *feed, const Ephor__ClusterMember *member,
+                             struct diagnosis *d)
+{
+    const char *port = strrchr(member->address, ':');
+    size_t used = strlen(d->next);
+    if (port == NULL || is_reached(feed, member))
+        return false;
+    text_format_words(d->next + used, sizeof(d->next) - used,
+                      _("; firewalls must allow TCP port %s"), port + 1);
+    return true;
+}
+
 static void advise(const struct feed *feed, const struct quorum_loss *loss, struct diagnosis *d)
 {
     char names[LINE_SIZE];
@@ -166,6 +179,9 @@ void quorum_loss_diagnose(const struct feed *feed, const struct quorum_loss *los
     advise(feed, loss, diagnosis);
     locale_weekday(since, now_wall_ms() - loss->for_ms);
     if (quorum_loss_is_short(loss)) {
+        for (size_t i = 0; i < feed->state->members->n_members; i++)
+            if (quorum_loss_advise_port(feed, feed->state->members->members[i], diagnosis))
+                break;
         write_missing(feed, missing);
         if (loss->voters == 1)
             text_format_words(diagnosis->evidence, sizeof(diagnosis->evidence),

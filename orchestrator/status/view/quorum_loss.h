@@ -39,4 +39,8 @@ const char *quorum_loss_name(const Ephor__FeedState *state, uint32_t id); /* of 
 /* Does this controller reach the one of that name? True where it does not know. */
 bool quorum_loss_reaches(const struct feed *feed, const char *controller);
 
+/* Appends the member's port to the advice, unless it is reached. Returns whether it has. */
+bool quorum_loss_advise_port(const struct feed *feed, const Ephor__ClusterMember *member,
+                             struct diagnosis *d);
+
 #endif

@@ -2,6 +2,7 @@
 #include "orchestrator/status/view/view.h"
 
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/view/setup_warnings.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -118,6 +119,7 @@ static int find_problems(struct view *view)
         findings_add_of_sources(view);
         findings_add_of_objects(view);
     }
+    findings_add_of_setup(view);
     findings_link_causes(view);
     findings_judge_handling(view);
     view->order = calloc(view->problem_total + 1, sizeof(*view->order));

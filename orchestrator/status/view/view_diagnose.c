@@ -7,6 +7,7 @@
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/engine_trouble.h"
 #include "orchestrator/status/view/policy_blame.h"
+#include "orchestrator/status/view/setup_warnings.h"
 #include "orchestrator/status/view/view.h"
 #include "orchestrator/sys/pki/pki.h"
 
@@ -87,6 +88,7 @@ static void diagnose_link(const struct view *view, const char *name, struct diag
         const Ephor__FeedPeer *peer = quorum_loss_peer(state, member->id);
         if (strcmp(member->name, name) != 0 || peer == NULL || peer->connected)
             continue;
+        quorum_loss_advise_port(view->feed, member, diagnosis);
         if (view_diagnose_certificate(view, member, &ended) &&
             view_days_left(peer->certificate, view->now_wall_ms) < 0)
             *diagnosis = ended;
@@ -154,6 +156,9 @@ void view_diagnose_member(const struct view *view, int32_t member, struct diagno
     diagnose_member(core, member, diagnosis);
     policy_blame_in_advice(view, view_main_check(core, core_member(core, member)->checks),
                            diagnosis);
+    if (setup_warning_of_member(core, member)[0] != '\0' &&
+        core_member_more(core, core_member(core, member))->is_hint)
+        text_copy(diagnosis->next, sizeof(diagnosis->next), setup_warning_of_member(core, member));
 }
 
 /* The problem of the node stands for those of its services, so it has to name their remedy, too. */

@@ -1,0 +1,126 @@
+#include "orchestrator/actor/member_warnings.h"
+
+#include "orchestrator/actor/actor.h"
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/mask.h"
+#include "orchestrator/base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct warning_answer {
+    char text[LINE_SIZE];
+    bool is_hint;
+    char sockets[LINE_SIZE]; /* These are the words of the line "bound". */
+};
+
+struct member_warning {
+    struct warning_answer last, next;
+    bool is_confirmed;
+};
+
+/* The members of a service follow each other. */
+static size_t first_of_service(const struct actor *actor, size_t member)
+{
+    while (member > 0 && actor->findings[member - 1].service == actor->findings[member].service)
+        member--;
+    return member;
+}
+
+static const char *find_sockets_of_others(const struct actor *actor, size_t member)
+{
+    const struct finding *all = actor->findings;
+    for (size_t i = first_of_service(actor, member);
+         i < actor->member_count && all[i].service == all[member].service; i++)
+        if (i != member && all[i].warning != NULL && all[i].warning->last.sockets[0] != '\0')
+            return all[i].warning->last.sockets;
+    return "";
+}
+
+static bool is_set(const Ephor__Action *action)
+{
+    return action != NULL && action->n_argv > 0;
+}
+
+void member_warning_ask(struct actor_node *node, const Ephor__Service *service, bool has_provider,
+                        char line[CHANNEL_LINE_MAX])
+{
+    struct member_warning *warning = node->actor->findings[node->inquiry.member].warning;
+    bool runs_everywhere = service->run == EPHOR__RUN_MODE__EVERYWHERE;
+    bool has_commands = !runs_everywhere || is_set(service->promote) || is_set(service->before) ||
+                        is_set(service->after);
+    if (warning != NULL)
+        warning->next = (struct warning_answer){.is_hint = false};
+    text_format(line, CHANNEL_LINE_MAX, "end%s%s%s%s", has_commands ? " commands" : "",
+                has_provider ? "" : " routes", runs_everywhere ? " binds " : "",
+                runs_everywhere ? find_sockets_of_others(node->actor, node->inquiry.member) : "");
+}
+
+static struct warning_answer *next_answer(struct actor_node *node)
+{
+    struct finding *finding = &node->actor->findings[node->inquiry.member];
+    if (finding->warning == NULL)
+        finding->warning = calloc(1, sizeof(*finding->warning));
+    PRE(finding->warning != NULL);
+    return &finding->warning->next;
+}
+
+void member_warning_read(struct actor_node *node, const char *line)
+{
+    const char *rest = strchr(line, ' ');
+    if (rest == NULL)
+        return;
+    rest++;
+    if (text_starts_with(line, "warn ") || text_starts_with(line, "hint ")) {
+        struct warning_answer *answer = next_answer(node);
+        mask_sanitize(answer->text, sizeof(answer->text), rest, strlen(rest));
+        answer->is_hint = line[0] == 'h';
+    }
+    /* These words go to other nodes, so they may contain nothing but ports and addresses. */
+    if (text_starts_with(line, "bound ") && rest[strspn(rest, "0123456789abcdef.:= ")] == '\0')
+        text_copy(next_answer(node)->sockets, LINE_SIZE, rest);
+}
+
+static void hurry_others(struct actor *actor, size_t member)
+{
+    const struct finding *all = actor->findings;
+    for (size_t i = first_of_service(actor, member);
+         i < actor->member_count && all[i].service == all[member].service; i++) {
+        for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+            if (i == member || node->number != all[i].node)
+                continue;
+            node->inquiry.is_amiss = true;
+            if (!node->inquiry.is_open)
+                node->inquiry.due_ms = 0;
+        }
+    }
+}
+
+/* Routes and sockets lag behind the address during a move or a restart of the network. A warning
+ * therefore counts only when the next inquiry repeats it. */
+void member_warning_conclude(struct actor_node *node)
+{
+    struct finding *finding = &node->actor->findings[node->inquiry.member];
+    struct member_warning *w = finding->warning;
+    if (w == NULL)
+        return;
+    bool warns = w->next.text[0] != '\0' && !w->next.is_hint;
+    bool is_same = strcmp(w->last.text, w->next.text) == 0;
+    if (w->last.sockets[0] == '\0' && w->next.sockets[0] != '\0')
+        hurry_others(node->actor, node->inquiry.member);
+    finding->is_new |= warns ? is_same && !w->is_confirmed : !is_same;
+    node->inquiry.is_amiss |= warns;
+    w->is_confirmed = is_same || !warns;
+    w->last = w->next;
+}
+
+Ephor__MemberWarning *member_warning_report(const struct finding *finding,
+                                            Ephor__MemberWarning *message)
+{
+    ephor__member_warning__init(message);
+    if (finding->warning == NULL)
+        return message;
+    message->text = finding->warning->last.text;
+    message->is_hint = finding->warning->last.is_hint;
+    return finding->warning->is_confirmed ? message : NULL;
+}

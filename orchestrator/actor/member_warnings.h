@@ -1,0 +1,19 @@
+/* Readiness also finds flaws with which a member may still serve: an address without a route back,
+ * and a service that needs ip_nonlocal_bind. They are shown, and decide nothing. The lines are
+ * described in actions/scripts/ready.sh. */
+#ifndef ACTOR_MEMBER_WARNINGS_H
+#define ACTOR_MEMBER_WARNINGS_H
+
+#include "orchestrator/actor/readiness.h"
+
+/* These three concern the member of the node's open inquiry. The first writes its line "end". */
+void member_warning_ask(struct actor_node *node, const Ephor__Service *service, bool has_provider,
+                        char line[CHANNEL_LINE_MAX]);
+void member_warning_read(struct actor_node *node, const char *line); /* It ignores other lines. */
+void member_warning_conclude(struct actor_node *node);               /* The node has answered. */
+
+/* Returns the message, which borrows its text, or NULL while a warning is not confirmed. */
+Ephor__MemberWarning *member_warning_report(const struct finding *finding,
+                                            Ephor__MemberWarning *message);
+
+#endif
