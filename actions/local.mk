@@ -7,7 +7,8 @@ SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts
 	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
 	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh actions/scripts/copy.sh \
-	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/routed.sh
+	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/expiry.sh \
+	actions/scripts/nat.sh
 EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
@@ -17,7 +18,7 @@ C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
 actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
-	  for p in "lease memory lists leader addresses guard neighbours ports routed hold renew lease" \
+	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
 	    "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
 	    "check agent check" "copy copy" "start start" "watch memory watch"; do \

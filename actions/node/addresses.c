@@ -1,7 +1,7 @@
 /* The addresses of the node, through rtnetlink. They get the same marks as from lease.sh. */
 #include "actions/node/system.h"
 
-#include "orchestrator/base/text.h"
+#include "actions/node/holder_stage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -72,9 +72,29 @@ static bool has_mark(const struct ifaddrmsg *header, const struct nlattr **attri
            ((const struct ifa_cacheinfo *)mnl_attr_get_payload(times))->ifa_valid != forever;
 }
 
+struct listing {
+    struct system *system;
+    bool is_repeated;
+    uint32_t own_index; /* This device was the last one with an IPv4 address of the machine. */
+};
+
+/* The kernel lists the addresses of a device in their order. */
+static void note_own_address(struct listing *listing, const struct ifaddrmsg *header,
+                             const char *device)
+{
+    if (header->ifa_family != AF_INET || header->ifa_scope != RT_SCOPE_UNIVERSE ||
+        header->ifa_index == listing->own_index || strcmp(device, "lo") == 0)
+        return;
+    listing->own_index = header->ifa_index;
+    FOR_EACH_LEASE (&listing->system->holder, lease)
+        if (!lease->address.is_v6 && strcmp(lease->address.device, device) == 0)
+            lease->place = lease->is_here && !listing->is_repeated ? PLACE_FIRST : PLACE_BEHIND;
+}
+
 static int on_address(const struct nlmsghdr *message, void *data)
 {
-    struct system *system = data;
+    struct listing *listing = data;
+    struct system *system = listing->system;
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
     const struct nlattr *attributes[IFA_RT_PRIORITY + 1];
     struct node_address address = {.is_v6 = header->ifa_family == AF_INET6};
@@ -84,7 +104,10 @@ static int on_address(const struct nlmsghdr *message, void *data)
         !addresses_device_name(system, header->ifa_index, address.device))
         return MNL_CB_OK;
     memcpy(address.bytes, mnl_attr_get_payload(own), address.is_v6 ? 16 : 4);
-    holder_note_address(&system->holder, &address, has_mark(header, attributes, address.device));
+    bool is_marked = has_mark(header, attributes, address.device);
+    holder_note_address(&system->holder, &address, is_marked);
+    if (!is_marked)
+        note_own_address(listing, header, address.device);
     return MNL_CB_OK;
 }
 
@@ -99,7 +122,7 @@ void addresses_list(struct system *system)
         request->nlmsg_type = RTM_GETADDR;
         request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
         mnl_nlmsg_put_extra_header(request, sizeof(struct ifaddrmsg));
-        error = netlink_list(&system->routes, on_address, system);
+        error = netlink_list(&system->routes, on_address, &(struct listing){system, i > 0, 0});
     }
     if (error != 0)
         text_copy(system->holder.error, sizeof(system->holder.error), strerror(error));
@@ -115,12 +138,19 @@ static bool ignores_host_scope(const char *device)
 }
 
 /* The node's own connections must not begin at the address, or they would break when it leaves.
- * IPv4 chooses no source of the scope "host", and IPv6 none that is not preferred (RFC 6724, rule
- * 3). */
-static void add_request(struct system *system, const struct lease *lease, uint8_t scope)
+ * addresses.sh explains the scope. IPv6 chooses no source that is not preferred (RFC 6724, rule 3).
+ * The scope of an address that exists cannot be changed. */
+static uint8_t choose_scope(const struct lease *lease)
+{
+    bool is_global = lease->address.is_v6 || lease->place != PLACE_ALONE ||
+                     (!lease->is_here &&
+                      (ignores_host_scope("all") || ignores_host_scope(lease->address.device)));
+    return is_global ? RT_SCOPE_UNIVERSE : RT_SCOPE_HOST;
+}
+
+static void add_request(struct system *system, const struct lease *lease, bool is_set)
 {
     const struct node_address *address = &lease->address;
-    bool is_set = lease->address_change == ADDRESS_SET;
     size_t size = address->is_v6 ? 16 : 4;
     char label[IFNAMSIZ];
     struct nlmsghdr *request = mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
@@ -134,7 +164,7 @@ static void add_request(struct system *system, const struct lease *lease, uint8_
     header->ifa_family = address->is_v6 ? AF_INET6 : AF_INET;
     header->ifa_prefixlen = (uint8_t)(8 * size);
     header->ifa_flags = address->is_v6 ? IFA_F_NODAD : 0;
-    header->ifa_scope = address->is_v6 ? RT_SCOPE_UNIVERSE : scope;
+    header->ifa_scope = choose_scope(lease);
     header->ifa_index = addresses_device_index(system, address->device);
     mnl_attr_put(request, IFA_LOCAL, size, address->bytes);
     mnl_attr_put(request, IFA_ADDRESS, size, address->bytes);
@@ -146,14 +176,20 @@ static void add_request(struct system *system, const struct lease *lease, uint8_
         mnl_attr_put(request, IFA_CACHEINFO, sizeof(times), &times);
 }
 
-static const char *change(struct system *system, const struct lease *lease, uint8_t scope)
+static const char *change(struct system *system, struct lease *lease)
 {
     char label[IFNAMSIZ];
     bool is_set = lease->address_change == ADDRESS_SET;
     if (is_set && !lease->address.is_v6 && !write_label(label, lease->address.device) &&
         !kernel_has_metrics())
         return "a device name of 15 characters needs Linux 4.18";
-    add_request(system, lease, scope);
+    /* Only adding it again moves it. That would cost an address of an earlier version its routes.
+     */
+    if (is_set && lease->place == PLACE_FIRST && lease->is_movable)
+        add_request(system, lease, false);
+    add_request(system, lease, is_set);
+    lease->is_movable |= !lease->is_here || lease->place == PLACE_BEHIND;
+    lease->place = lease->place == PLACE_FIRST && lease->is_movable ? PLACE_BEHIND : lease->place;
     int error = netlink_send(&system->routes);
     if (error == 0 || (!is_set && (error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO)))
         return NULL;
@@ -162,17 +198,7 @@ static const char *change(struct system *system, const struct lease *lease, uint
 
 void addresses_change(struct system *system)
 {
-    struct holder *holder = &system->holder;
-    const char *device = "";
-    uint8_t scope = RT_SCOPE_HOST;
-    for (struct lease *lease = holder->leases; lease < holder->leases + holder->count; lease++) {
-        if (lease->address_change == ADDRESS_STAYS)
-            continue;
-        if (lease->address_change == ADDRESS_SET && strcmp(device, lease->address.device) != 0) {
-            device = lease->address.device;
-            scope = ignores_host_scope("all") || ignores_host_scope(device) ? RT_SCOPE_UNIVERSE
-                                                                            : RT_SCOPE_HOST;
-        }
-        lease->error = change(system, lease, scope);
-    }
+    FOR_EACH_LEASE (&system->holder, lease)
+        if (lease->address_change != ADDRESS_STAYS)
+            lease->error = change(system, lease);
 }

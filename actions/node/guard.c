@@ -2,42 +2,10 @@
  * and added in one transaction. Deleting one that has expired fails, which is why an extension
  * never creates. Where it may be missing, it is added before it is deleted. The token of
  * shared guards is the address of all zeros in the set "alive". */
-#include "actions/node/system.h"
+#include "actions/node/guard.h"
 
-#include "orchestrator/base/text.h"
-
-#include <endian.h>
-#include <errno.h>
-#include <netinet/in.h>
-#include <string.h>
-
-#include <libnftnl/common.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-
-enum {
-    HEADER_SIZE = 128,
-    ELEMENT_SIZE = 48,
-    ELEMENTS_MAX = 1024, /* of a request; the length of their attribute has 16 bits */
-};
-
-enum key_kind { KEY_V4, KEY_V6, KEY_LINK_LOCAL };
-
-enum set { OWNED, ALIVE, SHARED };
-
-static const struct sets {
-    uint16_t family;
-    enum key_kind kind;
-    const char *names[3]; /* by enum set */
-} all_sets[] = {
-    {NFPROTO_INET, KEY_V4, {"owned4", "alive4", "shared4"}},
-    {NFPROTO_INET, KEY_V6, {"owned6", "alive6", "shared6"}},
-    {NFPROTO_IPV6, KEY_LINK_LOCAL, {"owned6", "alive6", NULL}},
-    {NFPROTO_ARP, KEY_V4, {"owned4", "alive4", "shared4"}},
-};
-
-enum { SETS = sizeof(all_sets) / sizeof(all_sets[0]) };
+#include "actions/node/holder_stage.h"
+#include "orchestrator/base/contract.h"
 
 enum {
     OPEN = 1 << GUARD_OPEN,
@@ -50,81 +18,102 @@ enum {
 };
 
 static const struct operation {
-    enum set set;
-    uint16_t type;
-    bool has_timeout;
+    enum guard_set set;
+    enum { ADD, ADD_TIMED, DELETE } type;
     int changes; /* that need it */
 } operations[] = {
-    {OWNED, NFT_MSG_NEWSETELEM, false, OPEN | OWN | FORGET},
-    {OWNED, NFT_MSG_DELSETELEM, false, OPEN | OWN | FORGET},
-    {OWNED, NFT_MSG_NEWSETELEM, true, OPEN | OWN},
-    {ALIVE, NFT_MSG_NEWSETELEM, false, OPEN | UNSHARE | SHUT | FORGET},
-    {ALIVE, NFT_MSG_DELSETELEM, false, OPEN | UNSHARE | SHUT | FORGET | EXTEND | SHARE},
-    {ALIVE, NFT_MSG_NEWSETELEM, true, OPEN | UNSHARE | EXTEND},
-    {SHARED, NFT_MSG_NEWSETELEM, false, SHARE},
+    {OWNED, ADD, OPEN | OWN | FORGET},
+    {OWNED, DELETE, OPEN | OWN | FORGET},
+    {OWNED, ADD_TIMED, OPEN | OWN},
+    {ALIVE, ADD, OPEN | UNSHARE | SHUT | FORGET},
+    {ALIVE, DELETE, OPEN | UNSHARE | SHUT | FORGET | EXTEND | SHARE},
+    {ALIVE, ADD_TIMED, OPEN | UNSHARE | EXTEND},
+    {SHARED, ADD, SHARE},
 };
 
-static enum key_kind kind_of(const struct node_address *address)
+static enum nft_key_kind kind_of(const struct node_address *address)
 {
     return node_address_is_link_local(address) ? KEY_LINK_LOCAL : address->is_v6 ? KEY_V6 : KEY_V4;
 }
 
-static struct nlmsghdr *begin_request(struct system *system, uint16_t type, uint16_t family,
-                                      uint16_t flags, const char *set, size_t elements)
+struct nft_key guard_key_of(struct system *system, const struct node_address *address)
 {
-    struct nlmsghdr *request =
-        nftnl_nlmsg_build_hdr(netlink_next(&system->filter, HEADER_SIZE + elements * ELEMENT_SIZE),
-                              type, family, flags, 0);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, GUARD_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, set);
-    return request;
-}
-
-static void put_element(struct system *system, struct nlmsghdr *request, const struct lease *lease,
-                        const struct operation *operation)
-{
-    const struct node_address *address = &lease->address;
-    uint8_t key[sizeof(uint32_t) + sizeof(address->bytes)];
-    size_t size = 0, address_size = address->is_v6 ? 16 : 4;
+    struct nft_key key = {.size = 0};
     if (node_address_is_link_local(address)) {
         uint32_t index = addresses_device_index(system, address->device);
-        memcpy(key, &index, size = sizeof(index));
+        memcpy(key.bytes, &index, key.size = sizeof(index));
     }
-    memcpy(key + size, address->bytes, address_size);
-    struct nlattr *element = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    struct nlattr *data = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(request, NFTA_DATA_VALUE, size + address_size, key);
-    mnl_attr_nest_end(request, data);
-    int64_t timeout_ms = operation->set == OWNED ? lease->owned_ms : lease->guard_ms;
-    if (operation->has_timeout)
-        mnl_attr_put_u64(request, NFTA_SET_ELEM_TIMEOUT, htobe64((uint64_t)timeout_ms));
-    mnl_attr_nest_end(request, element);
+    memcpy(key.bytes + key.size, address->bytes, sizeof(address->bytes));
+    key.size = (uint8_t)(key.size + (address->is_v6 ? 16 : 4));
+    return key;
 }
 
-static void add_operation(struct system *system, const struct sets *sets,
+static struct lease token_of(const struct share *share, bool is_v6)
+{
+    return (struct lease){.address = {.is_v6 = is_v6},
+                          .guard_change =
+                              share->change == SHARE_BEGIN ? GUARD_UNSHARE : GUARD_EXTEND,
+                          .guard_ms = share->token_ms};
+}
+
+/* ---------------------------------------------------------------- by packets */
+
+static bool renew_lease(struct system *system, const struct lease *lease)
+{
+    struct nft_key key = guard_key_of(system, &lease->address);
+    bool is_renewed = true;
+    for (enum guard_space space = 0; space < GUARD_SPACES; space++) {
+        const struct nft_set *sets = guard_sets[space];
+        if (sets->kind == kind_of(&lease->address))
+            is_renewed &= lease->guard_change == GUARD_OWN
+                              ? renewal_set(system, &sets[OWNED], &key, lease->owned_ms)
+                              : renewal_extend(system, &sets[ALIVE], &key, lease->guard_ms);
+    }
+    return is_renewed;
+}
+
+/* Returns false if a transaction is needed. That also replaces what packets have set so far. */
+static bool renew_all(struct system *system)
+{
+    const struct holder *holder = &system->holder;
+    if (!holder->has_rules || holder->share.change == SHARE_BEGIN ||
+        holder->share.change == SHARE_END)
+        return false;
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->guard_change == GUARD_STAYS || lease->guard_change == GUARD_SHARED)
+            continue;
+        if ((lease->guard_change != GUARD_EXTEND && lease->guard_change != GUARD_OWN) ||
+            !renew_lease(system, lease))
+            return false;
+    }
+    if (holder->share.change == SHARE_STAYS)
+        return true;
+    const struct lease v4 = token_of(&holder->share, false), v6 = token_of(&holder->share, true);
+    return renew_lease(system, &v4) && renew_lease(system, &v6);
+}
+
+/* ---------------------------------------------------------------- by a transaction */
+
+static void add_operation(struct system *system, const struct nft_set *sets,
                           const struct operation *operation, const struct lease *leases,
                           size_t total)
 {
-    struct nlmsghdr *request = NULL;
-    struct nlattr *list = NULL;
-    size_t count = 0, room = total < ELEMENTS_MAX ? total : ELEMENTS_MAX;
+    struct nft_change change = {.netlink = &system->filter,
+                                .set = &sets[operation->set],
+                                .deletes = operation->type == DELETE};
     for (const struct lease *lease = leases; lease < leases + total; lease++) {
         if ((operation->changes >> lease->guard_change & 1) == 0 ||
             kind_of(&lease->address) != sets->kind)
             continue;
-        if (count++ % ELEMENTS_MAX == 0) {
-            request = begin_request(system, operation->type, sets->family,
-                                    operation->type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0,
-                                    sets->names[operation->set], room);
-            list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-        }
-        put_element(system, request, lease, operation);
-        mnl_attr_nest_end(request, list);
+        struct nft_key key = guard_key_of(system, &lease->address);
+        int64_t timeout_ms = operation->set == OWNED ? lease->owned_ms : lease->guard_ms;
+        PRE(operation->type != ADD_TIMED || timeout_ms > 0);
+        nft_put_element(&change, &key, operation->type == ADD_TIMED ? timeout_ms : 0);
     }
 }
 
-static void add_changes(struct system *system, const struct sets *sets, const struct lease *leases,
-                        size_t total)
+static void add_changes(struct system *system, const struct nft_set *sets,
+                        const struct lease *leases, size_t total)
 {
     int changes = 0;
     for (size_t i = 0; i < total; i++)
@@ -134,16 +123,13 @@ static void add_changes(struct system *system, const struct sets *sets, const st
             add_operation(system, sets, &operations[i], leases, total);
 }
 
-static void add_share_change(struct system *system, const struct sets *sets)
+static void add_share_change(struct system *system, const struct nft_set *sets)
 {
-    static const struct operation deletion = {ALIVE, NFT_MSG_DELSETELEM, false, EXTEND};
+    static const struct operation deletion = {ALIVE, DELETE, EXTEND};
     const struct share *share = &system->holder.share;
-    const struct lease token = {.address = {.is_v6 = sets->kind == KEY_V6},
-                                .guard_change =
-                                    share->change == SHARE_BEGIN ? GUARD_UNSHARE : GUARD_EXTEND,
-                                .guard_ms = share->token_ms};
-    if (share->change != SHARE_EXTEND) /* A deletion without elements empties the set. */
-        begin_request(system, NFT_MSG_DELSETELEM, sets->family, 0, sets->names[SHARED], 0);
+    const struct lease token = token_of(share, sets->kind == KEY_V6);
+    if (share->change != SHARE_EXTEND)
+        nft_flush_set(&system->filter, &sets[SHARED]);
     if (share->change == SHARE_END)
         add_operation(system, sets, &deletion, &token, 1);
     else
@@ -153,14 +139,15 @@ static void add_share_change(struct system *system, const struct sets *sets)
 void guard_change(struct system *system)
 {
     const struct holder *holder = &system->holder;
-    nftnl_batch_begin(netlink_next(&system->filter, HEADER_SIZE), 0);
-    for (const struct sets *sets = all_sets; sets < all_sets + SETS; sets++) {
-        if (holder->share.change != SHARE_STAYS && sets->names[SHARED] != NULL)
-            add_share_change(system, sets);
-        add_changes(system, sets, holder->leases, (size_t)holder->count);
+    if (renew_all(system))
+        return;
+    nft_begin_transaction(&system->filter);
+    for (enum guard_space space = 0; space < GUARD_SPACES; space++) {
+        if (holder->share.change != SHARE_STAYS && guard_sets[space][SHARED].name != NULL)
+            add_share_change(system, guard_sets[space]);
+        add_changes(system, guard_sets[space], holder->leases, (size_t)holder->count);
     }
-    nftnl_batch_end(netlink_next(&system->filter, HEADER_SIZE), 0);
-    int error = netlink_send(&system->filter);
+    int error = nft_commit(&system->filter);
     if (error != 0)
         text_format(system->holder.error, sizeof(system->holder.error),
                     "nftables rejects a change: %s", strerror(error));
@@ -170,71 +157,41 @@ void guard_change(struct system *system)
 
 struct listing {
     struct system *system;
-    enum set set;
+    enum guard_set set;
     int64_t token_ms; /* what is left of it */
 };
 
-static void note_element(struct listing *listing, const struct nlattr *element)
+static void note_element(void *data, const struct nft_element *element)
 {
     static const struct node_address token;
+    struct listing *listing = data;
     struct system *system = listing->system;
-    const struct nlattr *parts[NFTA_SET_ELEM_EXPIRATION + 1], *key[NFTA_DATA_VALUE + 1];
-    struct node_address address = {.is_v6 = false};
+    struct node_address address = {.is_v6 = element->key.size >= sizeof(address.bytes)};
+    const uint8_t *bytes = element->key.bytes;
     uint32_t index;
-    netlink_nested(element, parts, NFTA_SET_ELEM_EXPIRATION);
-    const struct nlattr *left = parts[NFTA_SET_ELEM_EXPIRATION];
-    int64_t left_ms = left == NULL ? 0 : (int64_t)be64toh(mnl_attr_get_u64(left));
-    if (parts[NFTA_SET_ELEM_KEY] == NULL)
-        return;
-    netlink_nested(parts[NFTA_SET_ELEM_KEY], key, NFTA_DATA_VALUE);
-    if (key[NFTA_DATA_VALUE] == NULL)
-        return;
-    const uint8_t *bytes = mnl_attr_get_payload(key[NFTA_DATA_VALUE]);
-    size_t size = mnl_attr_get_payload_len(key[NFTA_DATA_VALUE]);
-    if (size == sizeof(index) + sizeof(address.bytes)) {
+    if (element->key.size == sizeof(index) + sizeof(address.bytes)) {
         memcpy(&index, bytes, sizeof(index));
         addresses_device_name(system, index, address.device);
         bytes += sizeof(index);
     }
-    address.is_v6 = size >= sizeof(address.bytes);
-    memcpy(address.bytes, bytes, address.is_v6 ? sizeof(address.bytes) : size);
+    memcpy(address.bytes, bytes, sizeof(address.bytes));
     if (listing->set == SHARED)
         holder_note_shared_guard(&system->holder, &address, listing->token_ms);
     else if (memcmp(address.bytes, token.bytes, sizeof(token.bytes)) == 0)
-        listing->token_ms = left_ms;
+        listing->token_ms = element->left_ms;
     else
-        holder_note_open_guard(&system->holder, &address, left_ms);
+        holder_note_open_guard(&system->holder, &address, element->left_ms);
 }
 
-static int on_elements(const struct nlmsghdr *message, void *data)
-{
-    const struct nlattr *attributes[NFTA_SET_ELEM_LIST_ELEMENTS + 1], *element;
-    netlink_attributes(message, sizeof(struct nfgenmsg), attributes, NFTA_SET_ELEM_LIST_ELEMENTS);
-    const struct nlattr *list = attributes[NFTA_SET_ELEM_LIST_ELEMENTS];
-    if (list == NULL)
-        return MNL_CB_OK;
-    const char *end = (const char *)mnl_attr_get_payload(list) + mnl_attr_get_payload_len(list);
-    for (element = mnl_attr_get_payload(list);
-         mnl_attr_ok(element, (int)(end - (const char *)element)); element = mnl_attr_next(element))
-        note_element(data, element);
-    return MNL_CB_OK;
-}
-
-static void list_set(struct listing *listing, const struct sets *sets)
-{
-    begin_request(listing->system, NFT_MSG_GETSETELEM, sets->family, NLM_F_DUMP,
-                  sets->names[listing->set], 0);
-    netlink_list(&listing->system->filter, on_elements, listing);
-}
-
-/* A set that cannot be read counts as empty. That of ARP has the same elements as that of IPv4. */
+/* The sets of ARP have the same elements as those of IPv4. */
 void guard_list_open(struct system *system)
 {
-    for (const struct sets *sets = all_sets; sets->family != NFPROTO_ARP; sets++) {
+    for (enum guard_space space = 0; space < SPACE_ARP; space++) {
         struct listing listing = {.system = system, .set = ALIVE};
-        list_set(&listing, sets);
+        nft_list_elements(&system->queries, &guard_sets[space][ALIVE], note_element, &listing);
         listing.set = SHARED;
-        if (listing.token_ms > 0 && sets->names[SHARED] != NULL)
-            list_set(&listing, sets);
+        if (listing.token_ms > 0 && guard_sets[space][SHARED].name != NULL)
+            nft_list_elements(&system->queries, &guard_sets[space][SHARED], note_element, &listing);
     }
+    watch_check_rules(system);
 }

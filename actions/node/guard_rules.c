@@ -1,9 +1,9 @@
 /* The tables of the guard. They are the same as guard_rules and link_rules in guard.sh, which has
  * the reasons, so that either program can take over from the other one. Only the rules for shared
  * guards are added; without them those addresses are blocked. */
-#include "actions/node/system.h"
+#include "actions/node/guard.h"
 
-#include "actions/node/nftables.h"
+#include "actions/node/holder_answers.h"
 #include "orchestrator/base/text.h"
 
 #include <string.h>
@@ -12,20 +12,20 @@
 
 enum { PRIORITY = 310 };
 
-/* How nft prints keys; these are the numbers of its data types. */
-enum { TYPE_IPV4 = 7, TYPE_IPV6 = 8, TYPE_DEVICE_AND_IPV6 = 20 << 6 | TYPE_IPV6 };
-
-static const struct version { /* of addresses within a table */
-    uint16_t family;
-    uint8_t protocol;                   /* where the table sees several; else 0 */
-    const char *owned, *alive, *shared; /* The last may be NULL. */
-    uint32_t type, size;
-    uint32_t source_offset, destination_offset;
-} versions[] = {
-    {NFPROTO_INET, NFPROTO_IPV4, "owned4", "alive4", "shared4", TYPE_IPV4, 4, 12, 16},
-    {NFPROTO_INET, NFPROTO_IPV6, "owned6", "alive6", "shared6", TYPE_IPV6, 16, 8, 24},
-    {NFPROTO_ARP, 0, "owned4", "alive4", "shared4", TYPE_IPV4, 4, 14, 24},
-    {NFPROTO_IPV6, 0, "owned6", "alive6", NULL, TYPE_DEVICE_AND_IPV6, 16, 8, 24},
+const struct nft_set guard_sets[GUARD_SPACES][GUARD_SETS] = {
+    [SPACE_V4] = {{NFPROTO_INET, KEY_V4, GUARD_TABLE, "owned4"},
+                  {NFPROTO_INET, KEY_V4, GUARD_TABLE, "alive4"},
+                  {NFPROTO_INET, KEY_V4, GUARD_TABLE, "shared4"},
+                  {NFPROTO_INET, KEY_V4, GUARD_TABLE, "known4"}},
+    [SPACE_V6] = {{NFPROTO_INET, KEY_V6, GUARD_TABLE, "owned6"},
+                  {NFPROTO_INET, KEY_V6, GUARD_TABLE, "alive6"},
+                  {NFPROTO_INET, KEY_V6, GUARD_TABLE, "shared6"},
+                  {NFPROTO_INET, KEY_V6, GUARD_TABLE, "known6"}},
+    [SPACE_LINK_LOCAL] = {{NFPROTO_IPV6, KEY_LINK_LOCAL, GUARD_TABLE, "owned6"},
+                          {NFPROTO_IPV6, KEY_LINK_LOCAL, GUARD_TABLE, "alive6"}},
+    [SPACE_ARP] = {{NFPROTO_ARP, KEY_V4, GUARD_TABLE, "owned4"},
+                   {NFPROTO_ARP, KEY_V4, GUARD_TABLE, "alive4"},
+                   {NFPROTO_ARP, KEY_V4, GUARD_TABLE, "shared4"}},
 };
 
 static const struct chain {
@@ -45,105 +45,114 @@ static const struct chain {
     {NFPROTO_IPV6, "guard-out", NF_INET_POST_ROUTING, PRIORITY, false, false},
 };
 
-#define FOR_EACH(type, item, list) \
-    for (const type *item = list; item < list + sizeof(list) / sizeof(list[0]); item++)
-
-static void add_set(const struct nft_table *table, const struct version *version, const char *name)
+/* The rule matches what is in the set, and then has the address in its register. */
+static struct nftnl_rule *begin_rule(const struct nft_table *table, const char *chain,
+                                     bool is_incoming, const struct nft_set *set)
 {
-    nft_add_set(table, name, NFT_SET_TIMEOUT, version->type,
-                version->size + (version->family == NFPROTO_IPV6 ? 4 : 0));
-}
-
-static void load_address(struct nftnl_rule *rule, const struct chain *chain,
-                         const struct version *version)
-{
-    bool has_device = version->family == NFPROTO_IPV6;
-    uint32_t offset = chain->is_incoming ? version->destination_offset : version->source_offset;
-    if (has_device)
-        nft_load_meta(rule, chain->is_incoming ? NFT_META_IIF : NFT_META_OIF);
-    struct nftnl_expr *payload =
-        nft_load_payload(rule, NFT_PAYLOAD_NETWORK_HEADER, offset, version->size);
-    if (has_device)
-        nftnl_expr_set_u32(payload, NFTNL_EXPR_PAYLOAD_DREG, NFT_REG32_01);
-}
-
-static struct nftnl_rule *begin_rule(const struct nft_table *table, const struct chain *chain,
-                                     const struct version *version)
-{
-    struct nftnl_rule *rule = nft_begin_rule(table, chain->name);
-    if (version->protocol != 0) {
-        nft_load_meta(rule, NFT_META_NFPROTO);
-        nft_match_value(rule, &version->protocol, sizeof(version->protocol));
-    }
-    load_address(rule, chain, version);
+    uint32_t device = is_incoming ? NFT_META_IIF : NFT_META_OIF;
+    struct nftnl_rule *rule = nft_begin_rule(table, chain);
+    nft_match_protocol(rule, set);
+    nft_load_key(rule, set, is_incoming, device);
+    nft_match_set(rule, set->name, 0);
+    nft_load_key(rule, set, is_incoming, device);
     return rule;
 }
 
-/* Accept what is shared while the token is alive. */
-static void add_shared_rule(const struct nft_table *table, const struct chain *chain,
-                            const struct version *version)
+void guard_add_shared_rule(const struct nft_table *table, const char *chain, bool is_incoming,
+                           enum guard_space space)
 {
-    static const uint8_t zeros[16];
-    struct nftnl_rule *rule = begin_rule(table, chain, version);
-    nft_match_set(rule, version->shared, 0);
-    load_address(rule, chain, version);
-    nft_apply_mask(rule, zeros, version->size);
-    nft_match_set(rule, version->alive, 0);
+    static const uint8_t token[16];
+    if (guard_sets[space][SHARED].name == NULL)
+        return;
+    struct nftnl_rule *rule = begin_rule(table, chain, is_incoming, &guard_sets[space][SHARED]);
+    nft_apply_mask(rule, token, space == SPACE_V6 ? 16 : 4);
+    nft_match_set(rule, guard_sets[space][ALIVE].name, 0);
     nft_add_verdict(rule, NF_ACCEPT);
     nft_end_rule(table, rule);
 }
 
-/* Drop what is owned, but not alive. */
-static void add_rules(const struct nft_table *table, const struct chain *chain,
-                      const struct version *version)
+struct nftnl_rule *guard_begin_closed_rule(const struct nft_table *table, const char *chain,
+                                           bool is_incoming, enum guard_space space,
+                                           enum guard_set set)
 {
-    if (version->shared != NULL)
-        add_shared_rule(table, chain, version);
-    struct nftnl_rule *rule = begin_rule(table, chain, version);
-    nft_match_set(rule, version->owned, 0);
-    load_address(rule, chain, version);
-    nft_match_set(rule, version->alive, NFT_LOOKUP_F_INV);
-    if (chain->is_only_local)
-        nft_match_local(rule, chain->is_incoming);
+    struct nftnl_rule *rule = begin_rule(table, chain, is_incoming, &guard_sets[space][set]);
+    nft_match_set(rule, guard_sets[space][ALIVE].name, NFT_LOOKUP_F_INV);
+    return rule;
+}
+
+void guard_add_away_rule(const struct nft_table *table, const char *chain, bool is_incoming,
+                         enum guard_space space)
+{
+    struct nftnl_rule *rule = guard_begin_closed_rule(table, chain, is_incoming, space, KNOWN);
+    nft_match_local(rule, is_incoming, NFT_CMP_NEQ);
     nft_add_verdict(rule, NF_DROP);
     nft_end_rule(table, rule);
 }
 
-static void add_table(struct netlink *netlink, uint16_t family)
+static void add_chain(const struct nft_table *table, const struct chain *chain)
 {
-    const struct nft_table table = {netlink, family, GUARD_TABLE};
-    nft_reset_table(&table);
-    FOR_EACH (struct version, version, versions) {
-        if (version->family != family)
+    nft_add_chain(table, chain->name, "filter", chain->hook, chain->priority);
+    for (enum guard_space space = 0; space < GUARD_SPACES; space++) {
+        if (guard_sets[space][OWNED].family != table->family)
             continue;
-        add_set(&table, version, version->owned);
-        add_set(&table, version, version->alive);
-        if (version->shared != NULL)
-            add_set(&table, version, version->shared);
-    }
-    FOR_EACH (struct chain, chain, chains) {
-        if (chain->family != family)
-            continue;
-        nft_add_chain(&table, chain->name, "filter", chain->hook, chain->priority);
-        FOR_EACH (struct version, version, versions)
-            if (version->family == family)
-                add_rules(&table, chain, version);
+        guard_add_shared_rule(table, chain->name, chain->is_incoming, space);
+        struct nftnl_rule *rule =
+            guard_begin_closed_rule(table, chain->name, chain->is_incoming, space, OWNED);
+        if (chain->is_only_local)
+            nft_match_local(rule, chain->is_incoming, NFT_CMP_EQ);
+        nft_add_verdict(rule, NF_DROP);
+        nft_end_rule(table, rule);
     }
 }
 
-/* The kernel checks a transaction without an end, and then drops it. */
-void guard_install_rules(struct system *system, bool is_trial)
+static void add_table(struct system *system, uint16_t family, bool is_anew, bool has_nat)
 {
-    struct netlink *netlink = &system->filter;
-    nftnl_batch_begin(netlink_next(netlink, NFT_REQUEST_SIZE), 0);
-    add_table(netlink, NFPROTO_INET);
-    add_table(netlink, NFPROTO_ARP);
+    const struct nft_table table = {&system->filter, family, GUARD_TABLE,
+                                    is_anew ? NULL : &system->queries};
+    if (is_anew)
+        nft_delete_table(&table);
+    nft_reset_table(&table);
+    for (enum guard_space space = 0; space < GUARD_SPACES; space++)
+        for (enum guard_set set = OWNED; set <= SHARED; set++)
+            if (guard_sets[space][set].family == family)
+                nft_add_set(&table, &guard_sets[space][set], NFT_SET_TIMEOUT);
+    for (size_t i = 0; i < sizeof(chains) / sizeof(chains[0]); i++)
+        if (chains[i].family == family)
+            add_chain(&table, &chains[i]);
+    if (family != NFPROTO_INET)
+        return;
+    nat_add_sets(system, &table);
+    guard_add_away_rule(&table, "local-out", false, SPACE_V6);
+    if (has_nat)
+        nat_add_rules(&table);
+}
+
+/* The kernel checks a transaction without an end, and then drops it. */
+static int send_tables(struct system *system, enum holder_need need, bool has_nat)
+{
+    bool is_anew = need == NEED_GUARD_RESET;
+    nft_begin_transaction(&system->filter);
+    add_table(system, NFPROTO_INET, is_anew, has_nat);
+    add_table(system, NFPROTO_ARP, is_anew, false);
     if (system->holder.has_link_local)
-        add_table(netlink, NFPROTO_IPV6);
-    if (!is_trial)
-        nftnl_batch_end(netlink_next(netlink, NFT_REQUEST_SIZE), 0);
-    int error = netlink_send(netlink);
+        add_table(system, NFPROTO_IPV6, is_anew, false);
+    return need == NEED_GUARD_PROBE ? netlink_send(&system->filter) : watch_commit_rules(system);
+}
+
+void guard_install_rules(struct system *system, enum holder_need need)
+{
+    bool has_nat = nat_is_possible();
+    int nat_error = send_tables(system, need, has_nat);
+    int error = nat_error != 0 && has_nat ? send_tables(system, need, false) : nat_error;
     if (error != 0)
         text_format(system->holder.error, sizeof(system->holder.error),
                     "nftables does not work: %s", strerror(error));
+    if (need == NEED_GUARD_PROBE)
+        return;
+    if (error == 0)
+        renewal_forget_rules(&system->renewal, GUARD_TABLE);
+    if (error == 0 && nat_error != 0)
+        holder_say(&system->holder, "error nftables cannot guard DNAT: %s", strerror(nat_error));
+    system->nat.has_sets = error == 0;
+    system->nat.state = !has_nat ? NAT_UNGUARDED : nat_error == 0 ? NAT_GUARDED : NAT_UNSUPPORTED;
 }

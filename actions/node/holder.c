@@ -9,12 +9,15 @@
 #include "actions/node/holder_peers.h"
 #include "actions/node/holder_ports.h"
 #include "actions/node/holder_promises.h"
+#include "actions/node/holder_repair.h"
 #include "orchestrator/base/text.h"
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { LIST_EVERY_MS = 1000 }; /* while a line is repeated */
+enum { REPAIR_AGAIN_MS = 100 };
 
 static const int64_t date_max_cs = INT64_MAX / 64; /* Sums of dates do not overflow. */
 static const char name_letters[] =
@@ -178,10 +181,13 @@ static enum holder_need hold_as_new_leader(struct holder *holder)
     if (holder->ports != NULL)
         holder->ports->has_rules = holder->ports->has_failed = false;
     holder->share.state = SHARING_UNKNOWN;
+    holder->repair = (struct holder_repair){.due_ms = 0};
     holder->listed_ms = 0;
-    FOR_EACH_LEASE (holder, lease)
+    FOR_EACH_LEASE (holder, lease) {
         lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms =
-            lease->kept_until_ms = 0;
+            lease->kept_until_ms = lease->owned_ms = 0;
+        lease->held_kind = LEASE_UNNAMED;
+    }
     return hold_in_time(holder);
 }
 
@@ -328,6 +334,29 @@ static enum holder_need read_hold(struct holder *holder, char *rest, bool is_rep
     return holder_await(holder, NEED_LOCKED_MEMORY, hold_if_leading);
 }
 
+/* ---------------------------------------------------------------- repairs between lines */
+
+/* The dates of the newest line do not count here, because it may have been refused. */
+static enum holder_need repair_listed(struct holder *holder)
+{
+    bool is_damaged = holder->repair.lacks_rules;
+    holder->listed_ms = holder_has_failed(holder) ? 0 : holder->now_ms;
+    if (holder_has_failed(holder))
+        return NEED_NOTHING;
+    holder->repair.due_ms = 0;
+    FOR_EACH_LEASE (holder, lease) {
+        lease->until_ms = lease->valid_until_ms == INT64_MAX ? 0 : lease->valid_until_ms;
+        is_damaged |= holder_may_restore_address(holder, lease);
+    }
+    return is_damaged ? holder_extend(holder) : NEED_NOTHING;
+}
+
+static enum holder_need repair_if_leading(struct holder *holder)
+{
+    holder->repair.due_ms = holder->now_ms + REPAIR_AGAIN_MS;
+    return holder_still_leads(holder) ? holder_list_addresses(holder, repair_listed) : NEED_NOTHING;
+}
+
 /* ---------------------------------------------------------------- the steps */
 
 enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now_ms)
@@ -366,8 +395,8 @@ int64_t holder_next_ms(const struct holder *holder, bool has_channel)
     int64_t cleanup_ms = holder_next_cleanup_ms(holder);
     int64_t packet_ms = has_channel ? holder_next_packet_ms(holder) : INT64_MAX;
     int64_t promise_ms = holder_next_promise_ms(holder, has_channel);
-    int64_t next_ms = cleanup_ms < packet_ms ? cleanup_ms : packet_ms;
-    return promise_ms < next_ms ? promise_ms : next_ms;
+    int64_t repair_ms = holder_next_repair_ms(holder);
+    return MIN(MIN(cleanup_ms, packet_ms), MIN(promise_ms, repair_ms));
 }
 
 enum holder_need holder_wake(struct holder *holder, int64_t now_ms)
@@ -377,5 +406,7 @@ enum holder_need holder_wake(struct holder *holder, int64_t now_ms)
         return holder_wake_promises(holder);
     if (holder_next_cleanup_ms(holder) <= now_ms)
         return holder_clean_up(holder);
+    if (holder_next_repair_ms(holder) <= now_ms)
+        return holder_await(holder, NEED_LOCKED_MEMORY, repair_if_leading);
     return holder_next_packet_ms(holder) <= now_ms ? holder_send_packets(holder) : NEED_NOTHING;
 }

@@ -31,6 +31,7 @@ enum holder_need {
     NEED_ADDRESS_CHANGES, /* Carry out each lease.address_change, and set lease.error. */
     NEED_GUARD_PROBE,     /* Find out whether the rules of the guard could be installed. */
     NEED_GUARD_RULES,     /* Install them, and keep what is in their sets. */
+    NEED_GUARD_RESET,     /* Install them with empty sets. */
     NEED_GUARD_CHANGES, /* Carry out share.change and all lease.guard_change in one transaction. */
     NEED_OPEN_GUARDS,   /* Call holder_note_open_guard and holder_note_shared_guard. */
     NEED_PACKETS,       /* Send each lease.packet. */
@@ -90,6 +91,9 @@ struct share { /* Many guards can share one timeout, the token; see holder_share
 
 enum packet { PACKET_NONE, PACKET_FIRST_ANNOUNCEMENT, PACKET_ANNOUNCEMENT, PACKET_PROBE };
 
+/* Where does an IPv4 address stand, compared with the machine's own on the same device? */
+enum place { PLACE_ALONE, PLACE_BEHIND, PLACE_FIRST };
+
 struct probe {                 /* Does another machine answer for an address? */
     int64_t due_ms;            /* The next packet or the result is due then; 0 if idle. */
     uint8_t sent;              /* So many packets were sent. */
@@ -120,11 +124,18 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     bool is_shared;    /* The token lets it pass. */
     bool was_reported; /* The newest "held" has named it. */
     bool is_forgotten; /* The guard does not block it, although it is foreign. */
+    bool is_known;     /* It is in the set "known". */
+    bool is_movable;   /* This session has added it, or has seen it in its place. */
+    enum place place;
+    enum lease_kind held_kind; /* This session has set such a lease, until valid_until_ms. */
+    uint8_t restorations;      /* It was restored so often in quick succession. */
     /* This session has set these times, unless they are 0. */
     int64_t valid_until_ms, owned_until_ms, life_set_ms;
     int64_t extra_ms; /* This prolongs its lifetime; see holder_lifetimes.c. */
     bool is_done;     /* The current line needs nothing more for it. */
     bool is_doomed;   /* It cannot be held as the line says, so it has to go. */
+    bool lacks_guard; /* The tables were replaced during this line. */
+    bool is_being_restored;
     struct probe probe;
     bool awaits_announcement;
     /* These fields are the arguments of the pending need. */
@@ -187,6 +198,14 @@ typedef void holder_emit(void *data, const char *text);
 /* Sends a datagram, which may be lost. Without a peer, it answers the one that is being read. */
 typedef void holder_send(void *data, const struct holder_peer *to, const char *bytes, size_t size);
 
+struct holder_repair { /* See holder_repair.c. */
+    int64_t due_ms;    /* It is 0 while nothing has happened. */
+    int64_t restored_ms;
+    int64_t lapsed_ms; /* A lease has ended then, and no line has come since; or 0. */
+    bool lacks_rules;  /* Another program has changed the tables. */
+    holder_stage *then;
+};
+
 struct holder {
     holder_emit *emit;
     holder_send *send;
@@ -212,6 +231,7 @@ struct holder {
     bool is_leaving, may_leave; /* It has reported a shutdown, and the leader has answered. */
     struct share share;
     struct holder_promises promises;
+    struct holder_repair repair;
     struct holder_ports *ports; /* It is borrowed for life. With NULL the node guards no ports. */
     /* These fields carry a step from one need to the next. */
     holder_stage *then;
@@ -239,6 +259,10 @@ uint16_t holder_port(const struct holder *holder);
 /* Another session may have taken the lead, and then needs the port. */
 enum holder_need holder_recheck(struct holder *holder, int64_t now_ms);
 void holder_note_channel_end(struct holder *holder);
+
+/* These make holder_wake restore what is missing. The second may also be called during a need. */
+void holder_note_address_event(struct holder *holder, int64_t now_ms);
+void holder_note_damaged_rules(struct holder *holder);
 
 /* Returns when holder_wake is due, or INT64_MAX. Without a channel, only work that protects clients
  * counts. */

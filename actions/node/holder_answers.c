@@ -38,6 +38,8 @@ void holder_say_held(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) {
         is_same = is_same && lease->was_reported == lease->is_here;
         lease->was_reported = lease->is_here;
+        if (!lease->is_here) /* The leader may now grant it elsewhere, so it is not restored. */
+            lease->held_kind = LEASE_UNNAMED;
     }
     holder->has_changed = false;
     text_format(start, sizeof(start), "%s %" PRId64 " %" PRId64 " %s %" PRId64,

@@ -2,7 +2,7 @@
  *   1. Extend all guards, in one transaction.
  *   2. Renew the lifetimes of bare addresses.
  *   3. Delete what the line does not name, and what could not be extended.
- *   4. Acquire: open the guard, add the address, announce it.
+ *   4. Acquire or restore: open the guard, add the address, announce it.
  *   5. Open and close the ports that follow leases, and answer.
  * Steps 3 and 4 work in batches, and leave what takes too long to the next line. The leader sends
  * that at once, so leases are extended in between, and the first clients do not wait for the last.
@@ -14,6 +14,7 @@
 #include "actions/node/holder_lifetimes.h"
 #include "actions/node/holder_packets.h"
 #include "actions/node/holder_ports.h"
+#include "actions/node/holder_repair.h"
 #include "actions/node/holder_share.h"
 #include "orchestrator/base/text.h"
 
@@ -73,6 +74,13 @@ static bool date_guard(const struct holder *holder, struct lease *lease, enum gu
     return lease->guard_ms > 0;
 }
 
+static void note_extended(struct lease *lease, int64_t until_ms)
+{
+    lease->valid_until_ms = until_ms;
+    lease->held_kind = lease->kind;
+    lease->lacks_guard = false;
+}
+
 /* Returns false if less than a second is left. */
 static bool date_lifetime(const struct holder *holder, struct lease *lease)
 {
@@ -130,6 +138,7 @@ static enum holder_need say_held(struct holder *holder)
 static enum holder_need answer(struct holder *holder)
 {
     bool forgets = false;
+    holder_report_restored(holder);
     if (holder->line.is_silent)
         return holder_renew_lifetimes(holder);
     FOR_EACH_LEASE (holder, lease) {
@@ -160,11 +169,12 @@ static bool is_doomed_here(const struct lease *lease)
 
 static bool awaits_acquiring(const struct lease *lease)
 {
-    return is_wanted(lease) && lease->acquires && !lease->is_done;
+    return is_wanted(lease) && (lease->acquires || lease->is_being_restored) && !lease->is_done;
 }
 
 /* "held" would confirm a new grant while an older one is in force, which might never end. So
- * neither a grant that fails nor one for an address that is here can wait for the next line. */
+ * neither a grant that fails nor one for an address that is here can wait for the next line. An
+ * address that is being restored cannot either: "held" would end its lease. */
 static enum holder_need end_batch(struct holder *holder)
 {
     bool goes_on = has_time(holder);
@@ -172,7 +182,7 @@ static enum holder_need end_batch(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) {
         if (is_doomed_here(lease))
             return delete_batch(holder);
-        goes_on |= lease->is_here && awaits_acquiring(lease);
+        goes_on |= (lease->is_here || lease->is_being_restored) && awaits_acquiring(lease);
     }
     return goes_on ? acquire_batch(holder) : holder_adjust_ports(holder, answer);
 }
@@ -190,6 +200,8 @@ static void note_acquired(struct holder *holder, struct lease *lease)
         holder_begin_probe(lease, holder->now_ms + CONTEST_AFTER_MS);
     }
     lease->is_here = true;
+    lease->held_kind = lease->kind;
+    lease->restorations = lease->is_being_restored ? lease->restorations : 0;
     lease->life_set_ms = holder->asked_ms;
     lease->extra_ms = lease->kind == LEASE_GUARDED ? lease->extra_ms : 0;
     lease->valid_until_ms = lease->kind == LEASE_KEPT ? INT64_MAX : lease->until_ms;
@@ -209,7 +221,7 @@ static enum holder_need end_adding(struct holder *holder)
         bool is_guarded = lease->kind == LEASE_GUARDED;
         if (lease->error == NULL)
             note_acquired(holder, lease);
-        else
+        else if (lease->acquires)
             holder_say_about(holder, "unable", lease, lease->error);
         lease->is_doomed |= lease->error != NULL;
         if (!is_guarded && !lease->is_doomed) /* An earlier session may have guarded it. */
@@ -225,8 +237,8 @@ static enum holder_need add_addresses(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) {
         if (lease->address_change != ADDRESS_SET)
             continue;
-        if (lease->guard_change == GUARD_OPEN)
-            lease->owned_until_ms = holder->asked_ms + lease->owned_ms;
+        /* The first renewal adds a rule, so it is not put off until the node is at rest. */
+        lease->owned_until_ms = 0;
         lease->guard_change = GUARD_STAYS;
         if (lease->kind == LEASE_KEPT)
             lease->life_s = kept_s;
@@ -266,7 +278,7 @@ static enum holder_need end_opening(struct holder *holder)
         return has_failed ? holder_await(holder, NEED_GUARD_RULES, reopen_guards)
                           : open_guards(holder);
     FOR_EACH_LEASE (holder, lease)
-        if (has_failed && lease->guard_change == GUARD_OPEN)
+        if (has_failed && lease->guard_change == GUARD_OPEN && lease->acquires)
             holder_say_about(holder, "unable", lease, holder->error);
     return give_up_opening(holder);
 }
@@ -307,6 +319,8 @@ static bool may_acquire(struct holder *holder, struct lease *lease)
         return false;
     if (lease->is_here)
         return true;
+    if (lease->is_being_restored)
+        return holder_may_restore_address(holder, lease) && !holder_has_twin(holder, lease);
     return !lease->is_foreign && !holder_has_twin(holder, lease) &&
            (!lease->probes_first || is_vacant(holder, lease));
 }
@@ -348,6 +362,7 @@ static enum holder_need shut_guards(struct holder *holder)
         }
         lease->is_here = lease->awaits_announcement = false;
         lease->valid_until_ms = 0;
+        lease->held_kind = LEASE_UNNAMED;
         lease->probe = (struct probe){.due_ms = 0};
         lease->guard_change = GUARD_SHUT;
     }
@@ -381,7 +396,7 @@ static enum holder_need end_renewing(struct holder *holder)
         if (lease->error != NULL)
             holder_say(holder, "error %s: %s", lease->word, lease->error);
         else if (!is_late)
-            lease->valid_until_ms = lease->until_ms;
+            note_extended(lease, lease->until_ms);
         /* The kernel counts from when it got the lifetime, so that is set again. */
         lease->is_done = !is_late;
         lease->is_doomed =
@@ -420,7 +435,8 @@ static bool is_being_extended(const struct lease *lease)
 static enum holder_need leave_out_expired(struct holder *holder)
 {
     FOR_EACH_LEASE (holder, lease)
-        lease->is_doomed |= is_being_extended(lease) && !lease->is_open && !lease->acquires;
+        lease->is_doomed |= is_being_extended(lease) && !lease->is_open && !lease->acquires &&
+                            !holder->repair.lacks_rules;
     if (holder_has_failed(holder))
         holder->share.state = SHARING_BROKEN;
     clear_changes(holder);
@@ -446,8 +462,8 @@ static enum holder_need end_extending(struct holder *holder)
     if (!has_failed)
         holder_note_share_changed(holder);
     FOR_EACH_LEASE (holder, lease)
-        if (is_being_extended(lease))
-            lease->valid_until_ms = is_extended ? lease->until_ms : 0;
+        if (is_being_extended(lease) && !has_failed)
+            note_extended(lease, is_extended ? lease->until_ms : 0);
     if (!is_extended && ++holder->tries >= TRIES_MAX)
         return give_up_extending(holder);
     if (has_failed) /* One expired guard fails the whole transaction. */
@@ -467,14 +483,32 @@ static bool gains_little(const struct holder *holder, const struct lease *lease)
            gain_ms < (lease->until_ms - holder->now_ms) / SMALL_GAIN;
 }
 
+/* The timeout of "owned" that was chosen last covers the lifetime of the address. */
+static bool date_lost_guard(struct holder *holder, struct lease *lease)
+{
+    lease->is_doomed = !holder_lease_lasts(holder, lease);
+    if (lease->is_doomed || !date_guard(holder, lease, GUARD_OPEN))
+        return false;
+    if (lease->owned_ms == 0)
+        holder_choose_lifetimes(holder, lease, holder_extra_life_ms(holder));
+    lease->owned_until_ms = 0;
+    return true;
+}
+
 static enum holder_need extend_guards(struct holder *holder)
 {
     bool extends = false;
-    FOR_EACH_LEASE (holder, lease)
-        if (lease->kind == LEASE_GUARDED && is_wanted(lease) && lease->is_here &&
-            !lease->is_doomed &&
-            (lease->is_shared || (!lease->acquires && !gains_little(holder, lease))))
+    if (holder->repair.lacks_rules)
+        return holder_reset_guard(holder, extend_guards);
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->kind != LEASE_GUARDED || !is_wanted(lease) || !lease->is_here ||
+            lease->is_doomed)
+            continue;
+        if (lease->lacks_guard && !lease->acquires)
+            extends |= date_lost_guard(holder, lease);
+        else if (lease->is_shared || (!lease->acquires && !gains_little(holder, lease)))
             extends |= date_guard(holder, lease, GUARD_EXTEND);
+    }
     if (holder_plan_share(holder) || extends)
         return holder_await(holder, NEED_GUARD_CHANGES, end_extending);
     holder->tries = 0;
@@ -487,9 +521,10 @@ static void begin(struct holder *holder, bool is_silent)
     holder->slow_ms = 0; /* One stall must not shorten the leases of later lines. */
     holder->line.is_silent = is_silent;
     FOR_EACH_LEASE (holder, lease) {
-        lease->is_done = is_silent;
-        lease->is_doomed = false;
         lease->acquires &= !is_silent;
+        lease->is_being_restored = !lease->acquires && holder_may_restore_address(holder, lease);
+        lease->is_done = is_silent && !lease->is_being_restored;
+        lease->is_doomed = lease->lacks_guard = false;
     }
 }
 
@@ -512,6 +547,7 @@ static void keep_promised(struct lease *lease)
 enum holder_need holder_hold(struct holder *holder)
 {
     begin(holder, false);
+    holder->repair.lapsed_ms = 0;
     FOR_EACH_LEASE (holder, lease)
         keep_promised(lease);
     FOR_EACH_LEASE (holder, lease) /* A new leader has not set it, but may announce it. */

@@ -89,3 +89,13 @@ enum standing holder_standing(const struct holder *holder, char why[LINE_SIZE])
                                                                       : STANDING_TAKES_OVER;
     return STANDING_OUTRANKED;
 }
+
+bool holder_still_leads(struct holder *holder)
+{
+    char why[LINE_SIZE];
+    if (holder_has_failed(holder))
+        return false;
+    holder_read_memory(holder);
+    holder->is_leader = holder_standing(holder, why) == STANDING_LEADS;
+    return holder->is_leader;
+}

@@ -1,8 +1,8 @@
-/* The lifetimes of guarded addresses: the second layer, for the case that the guard is flushed.
+/* The lifetimes of guarded addresses: the last layer, for the case that the guard is flushed and
+ * ephor-node is killed. Otherwise it deletes what has expired, also after its channel has ended.
  *
  * Linux walks through all IPv6 addresses for each lifetime that is set, so that renewing a thousand
- * takes 0.4 s. With many addresses the lifetimes are therefore longer and renewed less often, and
- * ephor-node itself deletes what has expired, also after its channel has ended. */
+ * takes 0.4 s. With many addresses the lifetimes are therefore longer and renewed less often. */
 #include "actions/node/holder_lifetimes.h"
 
 #include "actions/node/holder_answers.h"
@@ -85,9 +85,11 @@ static enum holder_need renew_batch(struct holder *holder)
         if (count == HOLDER_BATCH || !is_guarded_here(lease) || !is_due ||
             lease->valid_until_ms <= holder->now_ms)
             continue;
+        int64_t owned_ms = lease->owned_ms;
         holder_choose_lifetimes(holder, lease, extra_ms);
         lease->address_change = ADDRESS_SET;
-        if (lease->owned_until_ms < holder->now_ms + lease->owned_ms - OWNED_MS + OWNED_MIN_MS)
+        if (lease->owned_ms != owned_ms ||
+            lease->owned_until_ms < holder->now_ms + lease->owned_ms - OWNED_MS + OWNED_MIN_MS)
             lease->guard_change = GUARD_OWN;
         owns |= lease->guard_change == GUARD_OWN;
         count++;
@@ -126,37 +128,22 @@ enum holder_need holder_renew_lifetimes(struct holder *holder)
 
 /* ---------------------------------------------------------------- after the last line */
 
-/* A routing daemon may announce it, so it must not outlive its guard; see routed.sh. */
-static bool is_routed(const struct lease *lease)
+/* Returns when this session deletes the address, or INT64_MAX. The guard may be gone, and a routing
+ * daemon announces an address for as long as it exists. A failed listing does not prevent this. */
+static int64_t deletion_ms(const struct holder *holder, const struct lease *lease)
 {
-    const struct node_address *address = &lease->address;
-    return lease->kind == LEASE_GUARDED && strcmp(address->device, "lo") == 0 &&
-           (address->is_v6 || address->bytes[0] != 127);
-}
-
-/* Returns when this session deletes the address, or INT64_MAX if it leaves that to the kernel. */
-static int64_t deletion_ms(const struct lease *lease)
-{
-    if (!lease->is_here || lease->valid_until_ms == INT64_MAX)
-        return INT64_MAX;
-    if (lease->valid_until_ms > 0 && is_routed(lease))
-        return lease->valid_until_ms;
-    return lease->extra_ms > 0 ? lease->valid_until_ms + BEHIND_S * 1000 : INT64_MAX;
-}
-
-static void cancel_deletion(struct lease *lease)
-{
-    lease->extra_ms = 0;
-    if (is_routed(lease))
-        lease->valid_until_ms = 0;
+    bool may_be_here = lease->is_here || (holder->listed_ms == 0 && !lease->is_foreign);
+    return may_be_here && lease->held_kind == LEASE_GUARDED ? lease->valid_until_ms : INT64_MAX;
 }
 
 int64_t holder_next_cleanup_ms(const struct holder *holder)
 {
     int64_t next_ms = INT64_MAX;
+    if (!holder->is_leader)
+        return next_ms;
     FOR_EACH_LEASE (holder, lease)
-        if (deletion_ms(lease) < next_ms)
-            next_ms = deletion_ms(lease);
+        if (deletion_ms(holder, lease) < next_ms)
+            next_ms = deletion_ms(holder, lease);
     return next_ms > holder->cleanup_ms ? next_ms : holder->cleanup_ms;
 }
 
@@ -165,7 +152,7 @@ static enum holder_need end_cleanup(struct holder *holder)
     FOR_EACH_LEASE (holder, lease) {
         if (lease->address_change == ADDRESS_DELETE) {
             lease->is_here = lease->error != NULL;
-            cancel_deletion(lease);
+            lease->held_kind = LEASE_UNNAMED;
         }
         lease->address_change = ADDRESS_STAYS;
     }
@@ -175,16 +162,12 @@ static enum holder_need end_cleanup(struct holder *holder)
 
 static enum holder_need delete_expired(struct holder *holder)
 {
-    char why[LINE_SIZE];
     int count = 0;
-    if (holder_has_failed(holder))
+    if (!holder_still_leads(holder)) /* A new leader has deleted them or set its own leases. */
         return NEED_NOTHING;
-    holder_read_memory(holder);
-    bool is_replaced = holder_standing(holder, why) != STANDING_LEADS;
+    holder->repair.lapsed_ms = holder->now_ms;
     FOR_EACH_LEASE (holder, lease) {
-        if (is_replaced) /* The new leader has deleted it or set its own lifetime. */
-            cancel_deletion(lease);
-        if (count == HOLDER_BATCH || deletion_ms(lease) > holder->now_ms)
+        if (count == HOLDER_BATCH || deletion_ms(holder, lease) > holder->now_ms)
             continue;
         lease->address_change = ADDRESS_DELETE;
         count++;

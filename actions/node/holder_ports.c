@@ -3,10 +3,7 @@
 #include "actions/node/holder_answers.h"
 #include "actions/node/holder_leases.h"
 
-enum {
-    LOOK_MS = 2000, /* A node without open ports checks so often that the table is still there. */
-    TRIES_MAX = 4,  /* One more transaction then closes all ports. */
-};
+enum { TRIES_MAX = 4 }; /* One more transaction then closes all ports. */
 
 /* ---------------------------------------------------------------- the line */
 
@@ -104,7 +101,6 @@ static enum holder_need end_setting(struct holder *holder)
     if (is_set && !ports->has_rules)
         report_groups(holder, NULL);
     ports->has_rules = is_set;
-    ports->set_ms = holder->now_ms;
     if (is_set && (!ports->may_be_open || took_ms <= ports->slow_ms + GUARD_LATE_MS))
         return ports->then(holder);
     ports->slow_ms = is_set ? took_ms : 0;
@@ -127,7 +123,7 @@ static enum holder_need set_ports(struct holder *holder)
     FOR_EACH_PORT_GROUP (ports, group) {
         int64_t left_ms = lease_left_ms(holder, group) - ports->slow_ms;
         group->open_ms = left_ms > 0 && ports->tries < TRIES_MAX ? left_ms : 0;
-        is_due |= group->open_ms > 0 || holder->now_ms - ports->set_ms >= LOOK_MS;
+        is_due |= group->open_ms > 0;
     }
     return is_due ? holder_await(holder, NEED_PORTS, end_setting) : ports->then(holder);
 }

@@ -24,7 +24,7 @@ struct holder_ports {
     bool has_failed;  /* Nothing is tried until the next line "ports". */
     bool may_be_open; /* This session has opened ports, and has not closed them since. */
     int tries;
-    int64_t set_ms, slow_ms;
+    int64_t slow_ms;
     holder_stage *then;
     struct port_group groups[PORT_GROUPS_MAX];
 };

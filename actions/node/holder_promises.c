@@ -32,20 +32,9 @@ uint16_t holder_port(const struct holder *holder)
     return holder->is_leader && promises->peer_count > 1 ? promises->peers[0].port : 0;
 }
 
-/* After the memory was read. */
-static bool still_leads(struct holder *holder)
-{
-    char why[LINE_SIZE];
-    if (holder_has_failed(holder))
-        return false;
-    holder_read_memory(holder);
-    holder->is_leader = holder_standing(holder, why) == STANDING_LEADS;
-    return holder->is_leader;
-}
-
 static enum holder_need end_recheck(struct holder *holder)
 {
-    still_leads(holder);
+    holder_still_leads(holder);
     return NEED_NOTHING;
 }
 
@@ -93,7 +82,7 @@ static enum holder_need promise(struct holder *holder)
     const struct holder_promises *promises = &holder->promises;
     struct datagram answer;
     int32_t count = 0;
-    if (!still_leads(holder))
+    if (!holder_still_leads(holder))
         return NEED_NOTHING;
     datagram_begin(holder, &answer, promises->request.from, true);
     while (promises->request.words[0] != '\0') {
@@ -183,7 +172,7 @@ static void note_promises(struct holder *holder)
 /* The dates of the newest line do not count here, because it may have been refused. */
 static enum holder_need extend(struct holder *holder)
 {
-    if (!still_leads(holder))
+    if (!holder_still_leads(holder))
         return NEED_NOTHING;
     FOR_EACH_LEASE (holder, lease) {
         int64_t until_ms = promised_until_ms(holder, lease);
@@ -199,7 +188,7 @@ static enum holder_need extend(struct holder *holder)
 static enum holder_need test_peers(struct holder *holder)
 {
     char names[LINE_SIZE] = "";
-    if (!still_leads(holder))
+    if (!holder_still_leads(holder))
         return NEED_NOTHING;
     FOR_EACH_PEER (holder, peer) {
         struct datagram request;

@@ -11,6 +11,7 @@ libholder_a_SOURCES = \
 	actions/node/holder_peers.c actions/node/holder_peers.h \
 	actions/node/holder_ports.c actions/node/holder_ports.h \
 	actions/node/holder_promises.c actions/node/holder_promises.h \
+	actions/node/holder_repair.c actions/node/holder_repair.h \
 	actions/node/holder_share.c actions/node/holder_share.h \
 	actions/node/holder_stage.h
 libholder_a_CFLAGS = $(AM_CFLAGS) $(NETTLE_CFLAGS)
@@ -20,8 +21,10 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 	actions/node/guard_rules.c actions/node/main.c actions/node/memory.c actions/node/neighbours.c \
 	actions/node/netlink.c actions/node/netlink.h actions/node/port.c actions/node/privileges.c \
 	actions/node/nftables.c actions/node/nftables.h actions/node/port_guard.c \
+	actions/node/guard.h actions/node/guard_nat.c actions/node/guard_renewal.c \
+	actions/node/nft_sets.c actions/node/nft_sets.h actions/node/watch.c \
 	actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 
-TESTS += tests/actor/test_node.py tests/actor/test_ports.py
+TESTS += tests/actor/test_kernel_guard.py tests/actor/test_node.py tests/actor/test_ports.py

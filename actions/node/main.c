@@ -1,5 +1,5 @@
 /* ephor-node: holds the leases of a node for one controller, over standard input and output. It
- * outlives that channel for as long as it keeps or promises addresses. */
+ * outlives that channel for as long as it holds, promises or blocks addresses. */
 #include "actions/node/system.h"
 
 #include "actions/node/holder_ports.h"
@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -38,7 +39,10 @@ struct program {
 
 static void add_output(void *data, const char *text)
 {
-    buf_text(&((struct program *)data)->output, text);
+    struct program *program = data;
+    if (!program->has_channel && text_starts_with(text, "restored "))
+        memory_record_repair(&program->system, text);
+    buf_text(&program->output, text);
 }
 
 static void send_datagram(void *data, const struct holder_peer *to, const char *bytes, size_t size)
@@ -74,6 +78,9 @@ static void perform(struct system *system, enum holder_need need)
         break;
     case NEED_LEADER:
         memory_record_leader(system);
+        memory_report_repair(system);
+        nat_take_over(system);
+        watch_note_rules(system);
         break;
     case NEED_LEAVE:
         memory_record_leave(system);
@@ -83,11 +90,13 @@ static void perform(struct system *system, enum holder_need need)
         gate_judge_leases(system);
         break;
     case NEED_ADDRESS_CHANGES:
+        nat_follow_changes(system);
         addresses_change(system);
         break;
     case NEED_GUARD_PROBE:
     case NEED_GUARD_RULES:
-        guard_install_rules(system, need == NEED_GUARD_PROBE);
+    case NEED_GUARD_RESET:
+        guard_install_rules(system, need);
         break;
     case NEED_GUARD_CHANGES:
         guard_change(system);
@@ -165,16 +174,16 @@ static void close_channel(struct program *program)
     holder_note_channel_end(&program->system.holder);
 }
 
-enum { FD_INPUT, FD_OUTPUT, FD_HANGUP, FD_PORT, FD_WATCH, FD_ARP, FD_ICMP6, FDS };
+enum { FD_INPUT, FD_OUTPUT, FD_HANGUP, FD_PORT, FD_WATCH, FD_EVENTS, FD_ARP, FD_ICMP6, FDS };
 
-/* Returns false when nothing is left to do. Addresses stay, and end by their leases. */
+/* Returns false when nothing is left to do. Bare and kept addresses stay. */
 static bool run_once(struct program *program)
 {
     struct system *system = &program->system;
     if (!program->has_channel && program->hangup_fd >= 0)
         close_channel(program);
     int64_t now_ms = now_mono_ms(), next_ms = holder_next_ms(&system->holder, program->has_channel);
-    if (!program->has_channel && next_ms == INT64_MAX)
+    if (!program->has_channel && next_ms == INT64_MAX && !watch_is_urgent(system, now_ms))
         return false;
     int64_t port_ms = port_adjust(system, now_ms, &program->output);
     bool is_probing = holder_is_probing(&system->holder, now_ms);
@@ -184,14 +193,18 @@ static bool run_once(struct program *program)
         [FD_HANGUP] = {program->hangup_fd, POLLIN, 0},
         [FD_PORT] = {port_ms == INT64_MAX ? system->port.fd : -1, POLLIN, 0},
         [FD_WATCH] = {system->port.watch_fd, POLLIN, 0},
+        [FD_EVENTS] = {system->holder.is_leader ? system->watch.fd : -1, POLLIN, 0},
         [FD_ARP] = {is_probing ? system->arp_fd : -1, POLLIN, 0},
         [FD_ICMP6] = {is_probing ? system->icmp6_fd : -1, POLLIN, 0}};
-    int64_t wait_ms = (port_ms < next_ms ? port_ms : next_ms) - now_ms;
+    int64_t wait_ms = MIN(MIN(port_ms, next_ms), watch_next_ms(system, now_ms)) - now_ms;
     poll(fds, FDS, wait_ms > INT32_MAX ? -1 : wait_ms < 0 ? 0 : (int)wait_ms);
     bool is_due = next_ms <= now_mono_ms();
     if (is_probing || is_due) /* Before a probe, this discards what was not an answer to it. */
         neighbours_receive(system);
     program->has_channel &= fds[FD_HANGUP].revents == 0;
+    watch_look(system, now_mono_ms());
+    if (fds[FD_EVENTS].revents != 0)
+        watch_read_events(system, now_mono_ms());
     if (fds[FD_INPUT].revents != 0 && program->has_channel)
         read_lines(program);
     if (fds[FD_WATCH].revents != 0)
@@ -215,7 +228,11 @@ static const char *open_system(struct system *system)
     if (netlink_open(&system->routes, NETLINK_ROUTE) != 0)
         return "cannot open a netlink socket";
     netlink_open(&system->filter, NETLINK_NETFILTER); /* Without it, "ready" reports no guard. */
+    netlink_open(&system->queries, NETLINK_NETFILTER);
+    renewal_open(&system->renewal);
+    watch_open(&system->watch);
     neighbours_open(system);
+    privileges_protect_memory();
     privileges_raise_priority();
     return privileges_drop(system) ? NULL : "cannot drop its capabilities";
 }
@@ -285,6 +302,8 @@ static int release(struct program *program)
         for (int32_t i = 0; i < system->holder.count; i++)
             holds |= system->holder.leases[i].is_here;
     }
+    if (problem == NULL && watch_delete_tables(system) != 0)
+        problem = "cannot delete the nftables tables " GUARD_TABLE;
     if (system->holder.is_leader)
         forget_leader(system);
     if (problem != NULL)
@@ -299,6 +318,7 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     struct program program = {
         .system = {.folder_fd = -1, .lock_fd = -1, .port = {.fd = -1, .watch_fd = -1}}};
     struct holder *holder = &program.system.holder;
+    privileges_lock_code();
     struct lease *leases = calloc(LEASES_MAX, sizeof(*leases)); /* Unused pages take no memory. */
     int32_t *buckets = calloc(LEASES_MAX, sizeof(*buckets));
     uint64_t bits = (uint64_t)getpid();
@@ -316,12 +336,15 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     holder->promises.run = (int64_t)bits;
     program.system.gate.path = uses_gate ? "/etc/ephor-gate.conf" : NULL;
     buf_init(&program.system.gate.words, CHANNEL_MAX);
+    buf_init(&program.system.nat.known, CHANNEL_MAX);
     buf_init(&program.input, CHANNEL_MAX);
     buf_init(&program.output, CHANNEL_MAX);
     int status = work(&program);
     port_close(&program.system.port);
     netlink_close(&program.system.routes);
     netlink_close(&program.system.filter);
+    netlink_close(&program.system.queries);
+    buf_close(&program.system.nat.known);
     buf_close(&program.system.gate.words);
     buf_close(&program.input);
     buf_close(&program.output);
@@ -341,7 +364,8 @@ int main(int argc, char **argv)
     /* Sessions recognise each other by this word in their command lines. */
     if (argc == 2 + uses_gate && strcmp(argv[argc - 1], "ephor-lease") == 0)
         return run(serve, uses_gate);
-    fputs("Usage: ephor-node --release             remove all addresses of Ephor from this node\n"
+    fputs("Usage: ephor-node --release             remove Ephor's addresses and rules from this "
+          "node\n"
           "       ephor-node [--gate] ephor-lease  for controllers, over SSH; see ephor-node(8)\n",
           stderr);
     return EXIT_USAGE;

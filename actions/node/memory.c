@@ -1,6 +1,7 @@
 /* What the node remembers until it boots; memory.sh describes the files. */
 #include "actions/node/system.h"
 
+#include "actions/node/holder_answers.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
@@ -120,6 +121,19 @@ void memory_record_leave(struct system *system)
     text_format(text, sizeof(text), "%s %" PRId64, system->holder.may_leave ? "go" : "wait",
                 system->holder.now_ms / 10);
     remember(system, "leave", text);
+}
+
+void memory_record_repair(struct system *system, const char *line)
+{
+    remember(system, "restored", line);
+}
+
+void memory_report_repair(struct system *system)
+{
+    char line[LINE_SIZE];
+    if (memory_read_line(system->folder_fd, "restored", line, sizeof(line)) == 0 &&
+        unlinkat(system->folder_fd, "restored", 0) == 0 && text_starts_with(line, "restored "))
+        holder_say(&system->holder, "%s", line);
 }
 
 /* ---------------------------------------------------------------- other sessions */

@@ -104,6 +104,21 @@ int netlink_list(struct netlink *netlink, mnl_cb_t on_entry, void *data)
     return error;
 }
 
+int netlink_get(struct netlink *netlink, mnl_cb_t on_answer, void *data)
+{
+    _Alignas(struct nlmsghdr) char answer[RECEIVE_SIZE];
+    const struct nlmsghdr *message = (void *)answer;
+    int error = send_requests(netlink);
+    if (error != 0)
+        return error;
+    ssize_t size = recv(mnl_socket_get_fd(netlink->socket), answer, sizeof(answer), MSG_DONTWAIT);
+    if (!mnl_nlmsg_ok(message, (int)size))
+        return EBADMSG;
+    if (message->nlmsg_type == NLMSG_ERROR)
+        return -*(const int *)mnl_nlmsg_get_payload(message);
+    return on_answer(message, data) == MNL_CB_OK ? 0 : ECANCELED;
+}
+
 static void sort_attributes(const char *bytes, size_t size, const struct nlattr **table,
                             uint16_t max)
 {

@@ -27,6 +27,9 @@ int netlink_send(struct netlink *netlink);
 /* Sends a single request for a list. EINTR: the list changed meanwhile, and may lack entries. */
 int netlink_list(struct netlink *netlink, mnl_cb_t on_entry, void *data);
 
+/* Sends a single request that has one answer. */
+int netlink_get(struct netlink *netlink, mnl_cb_t on_answer, void *data);
+
 /* Sets table[TYPE] for the attributes after `offset`, or within `nest`, up to the type `max`. */
 void netlink_attributes(const struct nlmsghdr *message, size_t offset, const struct nlattr **table,
                         uint16_t max);

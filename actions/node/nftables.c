@@ -6,6 +6,29 @@
 #include <libnftnl/set.h>
 #include <linux/rtnetlink.h>
 
+/* nft prints keys by the numbers of its data types. */
+enum { TYPE_IPV4 = 7, TYPE_IPV6 = 8, TYPE_PORT = 13, TYPE_DEVICE_AND_IPV6 = 20 << 6 | TYPE_IPV6 };
+
+static const struct field {
+    uint32_t type, size, source_offset, destination_offset;
+} arp_field = {TYPE_IPV4, 4, 14, 24}, fields[] = {
+                                          [KEY_V4] = {TYPE_IPV4, 4, 12, 16},
+                                          [KEY_V6] = {TYPE_IPV6, 16, 8, 24},
+                                          [KEY_LINK_LOCAL] = {TYPE_DEVICE_AND_IPV6, 16, 8, 24},
+                                          [KEY_PORT] = {TYPE_PORT, 2, 0, 2},
+};
+
+void nft_begin_transaction(struct netlink *netlink)
+{
+    nftnl_batch_begin(netlink_next(netlink, NFT_REQUEST_SIZE), 0);
+}
+
+int nft_commit(struct netlink *netlink)
+{
+    nftnl_batch_end(netlink_next(netlink, NFT_REQUEST_SIZE), 0);
+    return netlink_send(netlink);
+}
+
 struct nlmsghdr *nft_begin_request(const struct nft_table *table, uint16_t type, uint16_t flags)
 {
     return nftnl_nlmsg_build_hdr(netlink_next(table->netlink, NFT_REQUEST_SIZE), type,
@@ -19,19 +42,36 @@ void nft_reset_table(const struct nft_table *table)
     mnl_attr_put_strz(nft_begin_request(table, NFT_MSG_DELRULE, 0), NFTA_RULE_TABLE, table->name);
 }
 
-void nft_add_set(const struct nft_table *table, const char *name, uint32_t flags, uint32_t key_type,
-                 uint32_t key_size)
+void nft_delete_table(const struct nft_table *table)
 {
-    struct nftnl_set *set = nftnl_set_alloc();
-    PRE(set != NULL);
-    nftnl_set_set_str(set, NFTNL_SET_TABLE, table->name);
-    nftnl_set_set_str(set, NFTNL_SET_NAME, name);
-    nftnl_set_set_u32(set, NFTNL_SET_ID, table->netlink->seq);
-    nftnl_set_set_u32(set, NFTNL_SET_FLAGS, flags);
-    nftnl_set_set_u32(set, NFTNL_SET_KEY_TYPE, key_type);
-    nftnl_set_set_u32(set, NFTNL_SET_KEY_LEN, key_size);
-    nftnl_set_nlmsg_build_payload(nft_begin_request(table, NFT_MSG_NEWSET, NLM_F_CREATE), set);
-    nftnl_set_free(set);
+    nft_reset_table(table);
+    mnl_attr_put_strz(nft_begin_request(table, NFT_MSG_DELTABLE, 0), NFTA_TABLE_NAME, table->name);
+}
+
+/* When nft loads a saved ruleset, it adds the flag "dynamic" to the sets that packets renew. The
+ * kernel refuses to declare a set again with other flags. */
+void nft_add_set(const struct nft_table *table, const struct nft_set *set, uint32_t flags)
+{
+    struct nftnl_set *object = nftnl_set_alloc();
+    PRE(object != NULL);
+    if (table->queries != NULL)
+        flags |= nft_get_set_flags(table->queries, set) & NFT_SET_EVAL;
+    nftnl_set_set_str(object, NFTNL_SET_TABLE, table->name);
+    nftnl_set_set_str(object, NFTNL_SET_NAME, set->name);
+    nftnl_set_set_u32(object, NFTNL_SET_ID, table->netlink->seq);
+    nftnl_set_set_u32(object, NFTNL_SET_FLAGS, flags);
+    nftnl_set_set_u32(object, NFTNL_SET_KEY_TYPE, fields[set->kind].type);
+    nftnl_set_set_u32(object, NFTNL_SET_KEY_LEN,
+                      fields[set->kind].size + (set->kind == KEY_LINK_LOCAL ? 4 : 0));
+    nftnl_set_nlmsg_build_payload(nft_begin_request(table, NFT_MSG_NEWSET, NLM_F_CREATE), object);
+    nftnl_set_free(object);
+}
+
+void nft_flush_chain(const struct nft_table *table, const char *chain)
+{
+    struct nlmsghdr *request = nft_begin_request(table, NFT_MSG_DELRULE, 0);
+    mnl_attr_put_strz(request, NFTA_RULE_TABLE, table->name);
+    mnl_attr_put_strz(request, NFTA_RULE_CHAIN, chain);
 }
 
 void nft_add_chain(const struct nft_table *table, const char *name, const char *type, uint32_t hook,
@@ -96,7 +136,30 @@ struct nftnl_expr *nft_load_payload(struct nftnl_rule *rule, uint32_t base, uint
     return payload;
 }
 
-void nft_apply_mask(struct nftnl_rule *rule, const uint8_t *mask, uint32_t size)
+void nft_match_protocol(struct nftnl_rule *rule, const struct nft_set *set)
+{
+    static const uint8_t protocols[] = {
+        [KEY_V4] = NFPROTO_IPV4, [KEY_V6] = NFPROTO_IPV6, [KEY_PORT] = IPPROTO_TCP};
+    if (set->family != NFPROTO_INET)
+        return;
+    nft_load_meta(rule, set->kind == KEY_PORT ? NFT_META_L4PROTO : NFT_META_NFPROTO);
+    nft_match_value(rule, &protocols[set->kind], 1);
+}
+
+void nft_load_key(struct nftnl_rule *rule, const struct nft_set *set, bool is_destination,
+                  uint32_t device)
+{
+    const struct field *field = set->family == NFPROTO_ARP ? &arp_field : &fields[set->kind];
+    if (set->kind == KEY_LINK_LOCAL)
+        nft_load_meta(rule, device);
+    struct nftnl_expr *payload = nft_load_payload(
+        rule, set->kind == KEY_PORT ? NFT_PAYLOAD_TRANSPORT_HEADER : NFT_PAYLOAD_NETWORK_HEADER,
+        is_destination ? field->destination_offset : field->source_offset, field->size);
+    if (set->kind == KEY_LINK_LOCAL)
+        nftnl_expr_set_u32(payload, NFTNL_EXPR_PAYLOAD_DREG, NFT_REG32_01);
+}
+
+void nft_apply_mask(struct nftnl_rule *rule, const void *mask, uint32_t size)
 {
     static const uint8_t zeros[16];
     struct nftnl_expr *bitwise = nft_add_expression(rule, "bitwise");
@@ -107,12 +170,17 @@ void nft_apply_mask(struct nftnl_rule *rule, const uint8_t *mask, uint32_t size)
     nftnl_expr_set(bitwise, NFTNL_EXPR_BITWISE_XOR, zeros, size);
 }
 
-void nft_match_value(struct nftnl_rule *rule, const void *value, uint32_t size)
+void nft_compare(struct nftnl_rule *rule, enum nft_cmp_ops op, const void *value, uint32_t size)
 {
     struct nftnl_expr *cmp = nft_add_expression(rule, "cmp");
     nftnl_expr_set_u32(cmp, NFTNL_EXPR_CMP_SREG, NFT_REG_1);
-    nftnl_expr_set_u32(cmp, NFTNL_EXPR_CMP_OP, NFT_CMP_EQ);
+    nftnl_expr_set_u32(cmp, NFTNL_EXPR_CMP_OP, op);
     nftnl_expr_set(cmp, NFTNL_EXPR_CMP_DATA, value, size);
+}
+
+void nft_match_value(struct nftnl_rule *rule, const void *value, uint32_t size)
+{
+    nft_compare(rule, NFT_CMP_EQ, value, size);
 }
 
 void nft_match_set(struct nftnl_rule *rule, const char *set, uint32_t flags)
@@ -123,7 +191,7 @@ void nft_match_set(struct nftnl_rule *rule, const char *set, uint32_t flags)
     nftnl_expr_set_u32(lookup, NFTNL_EXPR_LOOKUP_FLAGS, flags);
 }
 
-void nft_match_local(struct nftnl_rule *rule, bool is_incoming)
+void nft_match_local(struct nftnl_rule *rule, bool is_incoming, enum nft_cmp_ops op)
 {
     const uint32_t local = RTN_LOCAL;
     struct nftnl_expr *fib = nft_add_expression(rule, "fib");
@@ -131,7 +199,7 @@ void nft_match_local(struct nftnl_rule *rule, bool is_incoming)
                        is_incoming ? NFTA_FIB_F_DADDR : NFTA_FIB_F_SADDR);
     nftnl_expr_set_u32(fib, NFTNL_EXPR_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE);
     nftnl_expr_set_u32(fib, NFTNL_EXPR_FIB_DREG, NFT_REG_1);
-    nft_match_value(rule, &local, sizeof(local));
+    nft_compare(rule, op, &local, sizeof(local));
 }
 
 struct nftnl_expr *nft_add_verdict(struct nftnl_rule *rule, int code)
@@ -140,4 +208,9 @@ struct nftnl_expr *nft_add_verdict(struct nftnl_rule *rule, int code)
     nftnl_expr_set_u32(verdict, NFTNL_EXPR_IMM_DREG, NFT_REG_VERDICT);
     nftnl_expr_set_u32(verdict, NFTNL_EXPR_IMM_VERDICT, (uint32_t)code);
     return verdict;
+}
+
+void nft_add_goto(struct nftnl_rule *rule, const char *chain)
+{
+    nftnl_expr_set_str(nft_add_verdict(rule, NFT_GOTO), NFTNL_EXPR_IMM_CHAIN, chain);
 }

@@ -11,7 +11,7 @@
 
 #define MARKER "ports" /* This file exists while the table may. */
 
-enum { PRIORITY = 311, PROBE_PRIORITY = -110, TYPE_PORT = 13, TCP_FLAGS_OFFSET = 13 };
+enum { PRIORITY = 311, PROBE_PRIORITY = -110, TCP_FLAGS_OFFSET = 13 };
 
 static const struct direction {
     bool is_incoming;
@@ -34,55 +34,61 @@ static const struct direction {
 
 /* ---------------------------------------------------------------- elements */
 
-static struct nlmsghdr *begin_elements(const struct nft_table *table, uint16_t type,
-                                       const char *set)
+static const struct nft_set guarded_set = {NFPROTO_INET, KEY_PORT, PORTS_TABLE, "guarded"};
+static const struct nft_set open_set = {NFPROTO_INET, KEY_PORT, PORTS_TABLE, "open"};
+
+static struct nft_key key_of(uint16_t port)
 {
-    struct nlmsghdr *request =
-        nft_begin_request(table, type, type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, table->name);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, set);
-    return request;
+    return (struct nft_key){sizeof(port), {(uint8_t)(port >> 8), (uint8_t)port}};
 }
 
-static void flush_set(const struct nft_table *table, const char *set)
+static void put_ports(struct nft_change *change, const struct port_group *group, int64_t timeout_ms)
 {
-    begin_elements(table, NFT_MSG_DELSETELEM, set);
-}
-
-static void put_ports(struct nlmsghdr *request, const struct port_group *group, int64_t timeout_ms)
-{
-    struct nlattr *list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
     for (int i = 0; i < group->port_count; i++) {
-        struct nlattr *element = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-        struct nlattr *key = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-        mnl_attr_put_u16(request, NFTA_DATA_VALUE, htobe16(group->ports[i]));
-        mnl_attr_nest_end(request, key);
-        if (timeout_ms > 0)
-            mnl_attr_put_u64(request, NFTA_SET_ELEM_TIMEOUT, htobe64((uint64_t)timeout_ms));
-        mnl_attr_nest_end(request, element);
+        struct nft_key key = key_of(group->ports[i]);
+        nft_put_element(change, &key, timeout_ms);
     }
-    mnl_attr_nest_end(request, list);
 }
 
-static void set_open_ports(const struct nft_table *table, struct holder_ports *ports)
+static bool is_to_be_open(const struct port_group *group)
 {
+    return group->open_ms > 0 && group->forbidden == 0;
+}
+
+static void set_open_ports(struct netlink *netlink, struct holder_ports *ports)
+{
+    struct nft_change deletion = {.netlink = netlink, .set = &open_set, .deletes = true};
+    struct nft_change addition = {.netlink = netlink, .set = &open_set};
     FOR_EACH_PORT_GROUP (ports, group)
         if (group->is_open)
-            put_ports(begin_elements(table, NFT_MSG_DELSETELEM, "open"), group, 0);
-    flush_set(table, "open");
+            put_ports(&deletion, group, 0);
+    nft_flush_set(netlink, &open_set);
     FOR_EACH_PORT_GROUP (ports, group)
-        if (group->open_ms > 0 && group->forbidden == 0)
-            put_ports(begin_elements(table, NFT_MSG_NEWSETELEM, "open"), group, group->open_ms);
+        if (is_to_be_open(group))
+            put_ports(&addition, group, group->open_ms);
+}
+
+/* Returns false if a transaction is needed. */
+static bool renew_open_ports(struct system *system)
+{
+    FOR_EACH_PORT_GROUP (system->holder.ports, group) {
+        if (group->is_open != is_to_be_open(group))
+            return false;
+        for (int i = 0; group->is_open && i < group->port_count; i++) {
+            struct nft_key key = key_of(group->ports[i]);
+            if (!renewal_extend(system, &open_set, &key, group->open_ms))
+                return false;
+        }
+    }
+    return true;
 }
 
 /* ---------------------------------------------------------------- rules */
 
 static struct nftnl_rule *begin_tcp_rule(const struct nft_table *table, const char *chain)
 {
-    const uint8_t tcp = IPPROTO_TCP;
     struct nftnl_rule *rule = nft_begin_rule(table, chain);
-    nft_load_meta(rule, NFT_META_L4PROTO);
-    nft_match_value(rule, &tcp, sizeof(tcp));
+    nft_match_protocol(rule, &guarded_set);
     return rule;
 }
 
@@ -111,14 +117,14 @@ static void add_hook(const struct nft_table *table, const struct direction *way,
         nft_match_set(rule, "open", NFT_LOOKUP_F_INV);
     }
     if (is_routing)
-        nft_match_local(rule, way->is_incoming);
-    nftnl_expr_set_str(nft_add_verdict(rule, NFT_GOTO), NFTNL_EXPR_IMM_CHAIN, way->closed);
+        nft_match_local(rule, way->is_incoming, NFT_CMP_EQ);
+    nft_add_goto(rule, way->closed);
     nft_end_rule(table, rule);
 }
 
 static void add_chains(const struct nft_table *table, const struct direction *way)
 {
-    const uint32_t loopback = 1; /* It has this index in every network namespace. */
+    const uint32_t loopback = LOOPBACK_INDEX;
     nft_add_chain(table, way->closed, NULL, 0, 0);
     struct nftnl_rule *rule = nft_begin_rule(table, way->closed);
     nft_load_meta(rule, way->device_key);
@@ -151,7 +157,7 @@ static void add_probe(const struct nft_table *table, const struct port_group *gr
 {
     struct nftnl_rule *rule = begin_tcp_rule(table, "probe-in");
     match_port(rule, &incoming, group->probe);
-    nft_match_local(rule, true);
+    nft_match_local(rule, true, NFT_CMP_EQ);
     struct nftnl_expr *target = nft_add_expression(rule, "immediate");
     nftnl_expr_set_u32(target, NFTNL_EXPR_IMM_DREG, NFT_REG_1);
     nftnl_expr_set_u16(target, NFTNL_EXPR_IMM_DATA, htobe16(group->target));
@@ -164,7 +170,7 @@ static void add_probe(const struct nft_table *table, const struct port_group *gr
 
 static void add_group(const struct nft_table *table, const struct port_group *group)
 {
-    put_ports(begin_elements(table, NFT_MSG_NEWSETELEM, "guarded"), group, 0);
+    put_ports(&(struct nft_change){.netlink = table->netlink, .set = &guarded_set}, group, 0);
     if (group->probe != 0)
         add_probe(table, group);
     for (int i = group->probe != 0; i < group->port_count; i++) {
@@ -195,9 +201,9 @@ static void add_rules(const struct nft_table *table, struct holder_ports *ports)
 {
     bool has_probes = false;
     nft_reset_table(table);
-    nft_add_set(table, "guarded", 0, TYPE_PORT, sizeof(uint16_t));
-    nft_add_set(table, "open", NFT_SET_TIMEOUT, TYPE_PORT, sizeof(uint16_t));
-    flush_set(table, "guarded");
+    nft_add_set(table, &guarded_set, 0);
+    nft_add_set(table, &open_set, NFT_SET_TIMEOUT);
+    nft_flush_set(table->netlink, &guarded_set);
     add_chains(table, &incoming);
     add_chains(table, &outgoing);
     FOR_EACH_PORT_GROUP (ports, group)
@@ -214,24 +220,24 @@ static void add_rules(const struct nft_table *table, struct holder_ports *ports)
 
 void port_guard_change(struct system *system)
 {
-    const struct nft_table table = {&system->filter, NFPROTO_INET, GUARD_TABLE "-ports"};
+    const struct nft_table table = {&system->filter, NFPROTO_INET, PORTS_TABLE, &system->queries};
     struct holder_ports *ports = system->holder.ports;
     if (ports->count == 0 && faccessat(system->folder_fd, MARKER, F_OK, AT_EACCESS) != 0)
         return;
-    nftnl_batch_begin(netlink_next(table.netlink, NFT_REQUEST_SIZE), 0);
+    if (ports->has_rules && renew_open_ports(system))
+        return;
+    nft_begin_transaction(table.netlink);
     if (ports->count == 0) {
-        nft_reset_table(&table);
-        mnl_attr_put_strz(nft_begin_request(&table, NFT_MSG_DELTABLE, 0), NFTA_TABLE_NAME,
-                          table.name);
+        nft_delete_table(&table);
     } else if (!ports->has_rules) {
         mknodat(system->folder_fd, MARKER, S_IFREG | S_IRUSR | S_IWUSR, 0);
         gate_judge_ports(system);
         add_rules(&table, ports);
+        renewal_forget_rules(&system->renewal, PORTS_TABLE);
     }
     if (ports->count > 0)
-        set_open_ports(&table, ports);
-    nftnl_batch_end(netlink_next(table.netlink, NFT_REQUEST_SIZE), 0);
-    int error = netlink_send(table.netlink);
+        set_open_ports(table.netlink, ports);
+    int error = ports->has_rules ? nft_commit(table.netlink) : watch_commit_rules(system);
     if (error != 0)
         text_copy(system->holder.error, sizeof(system->holder.error), strerror(error));
     else if (ports->count == 0)

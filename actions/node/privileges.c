@@ -1,4 +1,4 @@
-/* The priority that leases need on a busy node, and the capabilities that remain afterwards. */
+/* The priority and memory that leases need on a busy node, and the capabilities that remain. */
 #include "actions/node/system.h"
 
 #include "orchestrator/base/text.h"
@@ -8,6 +8,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -17,19 +18,43 @@
 #include <linux/capability.h>
 #include <linux/securebits.h>
 
-enum { NICE = -19, ANCESTORS_MAX = 4 };
+enum { NICE = -19, ANCESTORS_MAX = 4, STACK_SIZE = 256 << 10 };
+
+/* Some kernels and containers refuse these settings, and leases work without them. */
+static void try_to_write(const char *path, const char *text)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd >= 0) {
+        ssize_t written = write(fd, text, strlen(text));
+        (void)written;
+        close(fd);
+    }
+}
+
+/* A locked stack cannot grow beyond the limit of locked memory, so it grows beforehand. */
+__attribute__((noinline)) void privileges_lock_code(void)
+{
+    char stack[STACK_SIZE];
+    explicit_bzero(stack, sizeof(stack));
+    mlockall(MCL_CURRENT);
+}
+
+/* Pages are locked when they are first used. If the limit cannot be lifted, later allocations stay
+ * unlocked, because they would fail once the capabilities are gone. */
+void privileges_protect_memory(void)
+{
+    const struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
+    mlockall(MCL_CURRENT | MCL_ONFAULT |
+             (setrlimit(RLIMIT_MEMLOCK, &unlimited) == 0 ? MCL_FUTURE : 0));
+    try_to_write("/proc/self/oom_score_adj", "-1000");
+}
 
 /* Where the kernel shares time among sessions, a session has a priority of its own. */
 static void raise_process(pid_t pid)
 {
     char path[NAME_SIZE];
     text_format(path, sizeof(path), "/proc/%d/autogroup", pid);
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        ssize_t written = write(fd, "-19", 3); /* A kernel without autogroups refuses it. */
-        (void)written;
-        close(fd);
-    }
+    try_to_write(path, "-19");
     setpriority(PRIO_PROCESS, (id_t)pid, NICE);
 }
 

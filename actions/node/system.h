@@ -4,14 +4,14 @@
 #define NODE_SYSTEM_H
 
 #include "actions/node/holder.h"
-#include "actions/node/netlink.h"
+#include "actions/node/nft_sets.h"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
 
 #define FOLDER "/run/ephor"
 
-enum { LINKS_MAX = 64, ROUTERS_MAX = 8, MAC_SIZE = 6 };
+enum { LINKS_MAX = 64, ROUTERS_MAX = 8, MAC_SIZE = 6, RENEWAL_RULES_MAX = 512 };
 
 struct link_facts { /* of a device, for announcements and probes */
     char device[INTERFACE_SIZE];
@@ -40,9 +40,36 @@ struct port {     /* for promises */
     socklen_t sender_size;
 };
 
+struct renewal {
+    int v4_fd, v6_fd, arp_fd; /* Each is -1 if it is not available. */
+    uint32_t secret;          /* A mark has these bits and the number of a rule. */
+    struct renewal_rule {
+        const struct nft_set *set; /* It is NULL for a free place. */
+        int64_t timeout_ms;
+        bool is_installed;
+    } rules[RENEWAL_RULES_MAX];
+};
+
+struct nat {
+    enum { NAT_UNGUARDED, NAT_GUARDED, NAT_UNSUPPORTED } state;
+    bool has_sets;    /* This session has filled the sets "known". */
+    struct buf known; /* It has a struct nft_key for each address. */
+};
+
+struct watch {
+    int fd;              /* It receives the events of addresses and links, unless it is -1. */
+    uint32_t generation; /* Ephor's tables had the digest in this generation of the ruleset. */
+    uint64_t digest;
+    int64_t looked_ms;
+};
+
 struct system {
     struct holder holder;
     struct netlink routes, filter;
+    struct netlink queries; /* It reads the ruleset while `filter` collects a transaction. */
+    struct renewal renewal;
+    struct nat nat;
+    struct watch watch;
     int folder_fd, lock_fd; /* -1: not open */
     int arp_fd, icmp6_fd;   /* -1: not available */
     struct port port;
@@ -68,6 +95,9 @@ void memory_begin_session(struct system *system);
 void memory_record_leave(struct system *system);
 void memory_record_leader(struct system *system);
 void memory_forget_leader(struct system *system); /* with the lock; the epoch stays */
+/* A session without a channel leaves its latest repair for the next leader to report. */
+void memory_record_repair(struct system *system, const char *line);
+void memory_report_repair(struct system *system);
 
 /* Reads the first line of a file, without blanks around it. Returns 0 or an errno. */
 int memory_read_line(int folder_fd, const char *name, char *line, size_t size);
@@ -79,11 +109,40 @@ void addresses_list(struct system *system);
 void addresses_change(struct system *system);
 
 /* ---- guard_rules.c, guard.c */
-void guard_install_rules(struct system *system, bool is_trial);
+void guard_install_rules(struct system *system, enum holder_need need);
 void guard_change(struct system *system);
 void guard_list_open(struct system *system);
 
 #define GUARD_TABLE "ephor1"
+#define PORTS_TABLE GUARD_TABLE "-ports"
+
+/* ---- guard_nat.c */
+void nat_take_over(struct system *system);
+void nat_follow_changes(struct system *system); /* This precedes addresses_change. */
+
+/* ---- guard_renewal.c. Sets must be static. A renewal that fails needs a transaction. */
+void renewal_open(struct renewal *renewal);
+void renewal_forget_rules(struct renewal *renewal, const char *table);
+/* The element may expire a little earlier than most_ms, but not later. */
+bool renewal_extend(struct system *system, const struct nft_set *set, const struct nft_key *key,
+                    int64_t most_ms);
+/* Each different timeout needs a rule. */
+bool renewal_set(struct system *system, const struct nft_set *set, const struct nft_key *key,
+                 int64_t timeout_ms);
+
+/* ---- watch.c */
+void watch_open(struct watch *watch);
+void watch_read_events(struct system *system, int64_t now_ms);
+/* Accepts the rules as they are, and returns whether they have changed. */
+bool watch_note_rules(struct system *system);
+void watch_check_rules(struct system *system); /* This reports a change to the holder. */
+/* These return 0 or an errno. Every transaction that changes rules ends with the first. */
+int watch_commit_rules(struct system *system);
+int watch_delete_tables(struct system *system);
+/* Does the watch have to go on without a channel? */
+bool watch_is_urgent(const struct system *system, int64_t now_ms);
+int64_t watch_next_ms(const struct system *system, int64_t now_ms);
+void watch_look(struct system *system, int64_t now_ms);
 
 /* ---- port_guard.c */
 void port_guard_change(struct system *system);
@@ -106,6 +165,8 @@ void gate_judge_leases(struct system *system);
 void gate_judge_ports(struct system *system);
 
 /* ---- privileges.c */
+void privileges_lock_code(void); /* This precedes the large allocations, which it would fill. */
+void privileges_protect_memory(void);
 void privileges_raise_priority(void);
 bool privileges_drop(const struct system *system);
 

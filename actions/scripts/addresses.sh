@@ -21,6 +21,7 @@ find_ip() { # -> $ip
 ours=' '   # the set of addresses with Ephor's mark
 lives=''   # the same at the time of the listing, as a list of NAME/SECONDS-LEFT
 others=' ' # the addresses without the mark: ADDRESS, or NAME if it is link-local
+homes=' '  # the devices with a global IPv4 address of the machine itself
 is_listed='' # Can $ours be reported? An empty set would confirm every release.
 
 note_address() { # the words of $line: "N: DEVICE FAMILY ADDRESS/LENGTH ... valid_lft SECONDS preferred_lft SECONDS"
@@ -34,13 +35,14 @@ note_address() { # the words of $line: "N: DEVICE FAMILY ADDRESS/LENGTH ... vali
         return
         ;;
     esac
+    case $3$line in inet6*) ;; *" scope global "*) [ "$dev" = lo ] || homes="$homes$dev " ;; esac
     if is_link_local "$addr"; then others="$others$addr@$dev "; else others="$others$addr "; fi
 }
 
 # A listing may omit addresses if others expire meanwhile. ip then prints a warning, but succeeds.
 read_listing() { # $listing
     case $listing in *"Dump was interrupted"*) return 1 ;; esac
-    ours=' ' lives='' others=' ' is_listed=yes
+    ours=' ' lives='' others=' ' homes=' ' is_listed=yes
     IFS=$newline; set -- $listing; IFS=$blanks
     for line; do note_address $line; done
 }
@@ -99,10 +101,12 @@ EOF
 }
 
 # The node's own connections must not use the address as their source, or they would break when it leaves.
-# IPv4 chooses no source with the scope "host", but with arp_ignore = 3 it does not answer ARP for one either.
+# IPv4 prefers the first address of a device, as do "redirect" and "hostname -I", and a global one comes last. A device
+# without an address of its own needs the scope "host", which is never a source. With arp_ignore = 3 the kernel does
+# not answer ARP for that scope.
 # IPv6 avoids addresses that are not preferred (RFC 6724, rule 3).
 choose_ipv4_options() { # $dev -> $ipv4_options
-    scope=host
+    case $homes in *" $dev "*) scope=global ;; *) scope=host ;; esac
     for conf in all "$dev"; do # In dash, the status of read is never 0 for these files.
         arp_ignore=''
         { read -r arp_ignore </proc/sys/net/ipv4/conf/$conf/arp_ignore; } 2>/dev/null

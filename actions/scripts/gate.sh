@@ -196,7 +196,8 @@ ephor-lease-1)
     @guard.sh@
     @neighbours.sh@
     @ports.sh@
-    @routed.sh@
+    @nat.sh@
+    @expiry.sh@
     @hold.sh@
     @renew.sh@
     @lease.sh@

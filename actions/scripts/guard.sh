@@ -3,9 +3,10 @@
 # Packets from and to an address in the nft set "owned" pass only while it is also in "alive", from which the kernel
 # removes it at its date. The address itself ends a little later, in case the rules were flushed. Elements of
 # "owned" expire after the address is certainly gone, so that a node that Ephor no longer uses blocks nothing.
+# An IPv6 socket goes on sending from an address that is gone; "known6" prevents that for good (see nat.sh).
 #
 # The rules apply to all interfaces, because Linux answers on each for any address, and on lo to local clients.
-# Forwarded packets pass. The chains "guard-*" also see what DNAT passes on to a container. They do not see the
+# Forwarded packets pass. The chains "guard-*" act before DNAT, and nat.sh goes on from there. They do not see the
 # addresses of a VRF, which "fib" cannot find; "local-*" cover those. The names have a hyphen because some
 # versions of nft reserve words such as "in". actions/node/guard_rules.c has the same rules.
 # shellcheck disable=SC2034,SC2086,SC2154 # The parts share their variables.
@@ -21,6 +22,8 @@ table inet ephor1 {
     set alive4 { type ipv4_addr; flags timeout; }
     set owned6 { type ipv6_addr; flags timeout; }
     set alive6 { type ipv6_addr; flags timeout; }
+    set known4 { type ipv4_addr; }
+    set known6 { type ipv6_addr; }
     chain guard-in {
         type filter hook prerouting priority -310; policy accept;
         ip daddr @owned4 ip daddr != @alive4 fib daddr type local drop
@@ -40,6 +43,7 @@ table inet ephor1 {
         type filter hook output priority -310; policy accept;
         ip saddr @owned4 ip saddr != @alive4 drop
         ip6 saddr @owned6 ip6 saddr != @alive6 drop
+        ip6 saddr @known6 ip6 saddr != @alive6 fib saddr type != local drop
     }
 }
 table arp ephor1 {
@@ -104,10 +108,20 @@ EOF
 has_link_local=''
 install_rules() {
     rules=$(guard_rules)
-    run_nft "$rules${newline}flush table inet ephor1; flush table arp ephor1$newline$rules" || return 1
-    [ -n "$has_link_local" ] || return 0
-    rules=$(link_rules)
-    run_nft "$rules${newline}flush table ip6 ephor1$newline$rules"
+    compose_known "$known"
+    rules="$rules${newline}flush table inet ephor1; flush table arp ephor1$newline$rules$newline$known_commands"
+    nat_state=''
+    if is_nat_possible; then
+        nat_state=guarded
+        run_nft "$rules$newline$(nat_rules)" || nat_state=unsupported
+    fi
+    [ "$nat_state" != unsupported ] || say "error nft cannot guard DNAT: $problem"
+    [ "$nat_state" = guarded ] || run_nft "$rules" || return 1
+    if [ -n "$has_link_local" ]; then
+        rules=$(link_rules)
+        run_nft "$rules${newline}flush table ip6 ephor1$newline$rules" || return 1
+    fi
+    has_own_rules=yes
 }
 
 # ---------------------------------------------------------------- composing commands
@@ -199,9 +213,13 @@ set_guards() { # GROUPS OWNED_GROUPS [create [COMMANDS for the first transaction
 }
 
 open_guards() { # LIST -> $problem, which is empty if only time was lacking
+    note_known "$1"
+    ! lacks_nat_rules || install_rules
+    known_commands=''
+    [ -z "$has_own_rules" ] || compose_known "$1"
     group_items "$1" "$dates"
-    set_guards "$groups" "$groups" create && return
-    [ -n "$problem" ] && install_rules && set_guards "$groups" "$groups" create
+    set_guards "$groups" "$groups" create "$known_commands" && return
+    [ -n "$problem" ] && install_rules && group_items "$1" "$dates" && set_guards "$groups" "$groups" create
 }
 
 # Selects the items that are among the elements, and whose dates are far enough ahead.
@@ -263,7 +281,11 @@ remove_elements() { # SETS LIST; the elements need not be there
     run_nft "$commands"
 }
 remove_alive() { remove_elements alive "$1"; }
-remove_owned() { remove_elements 'owned alive' "$1"; }
+remove_owned() { # The tables of an earlier version lack the sets "known".
+    forget_known "$1"
+    remove_elements 'owned alive' "$1" || return 1
+    run_nft "$known_commands" || :
+}
 
 shut_guards() { # LIST
     [ -z "$nft" ] || [ -z "$1" ] || change_guards remove_alive "$1" :

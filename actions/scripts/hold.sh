@@ -20,6 +20,7 @@ refuse() { say "refused $seq $1"; }
 forget_node_state() {
     listed_for=''     # the set that the line named when the addresses were last listed
     lifetimes_at=0    # when all lifetimes that were due had been set
+    nat_state='' known_line='' # see nat.sh
     has_own_rules=''  # This session has installed the rules of the guard.
     opened=' '        # the set whose guards the previous line has opened in advance
     unguarded=' '     # foreign addresses that the guard no longer blocks
@@ -54,7 +55,7 @@ parse_word() { # WORD
     *) return 1 ;;
     esac
     named="$named$name " named_count=$((named_count + 1))
-    case $item in 127.*) ;; *@lo/[0-9]*) routed="$routed $item" ;; esac
+    case $item in 127.*) ;; */[0-9]*) expiring="$expiring $item" ;; esac
     case $sign in "?"*) probes_first="$probes_first$name " ;; esac
 }
 
@@ -63,7 +64,7 @@ parse_word() { # WORD
 parse_words() {
     extends='' bare_extends='' acquires='' opens='' leaves='' probes_first=' '
     named=' ' named_count=0 has_bare='' dates=' ' latest=$base_until is_filtered=''
-    routed='' parsed_count=$((parsed_count + 1))
+    expiring='' parsed_count=$((parsed_count + 1))
     for word in $words; do
         parse_word "$word" || say "error malformed address $word"
     done
@@ -110,6 +111,7 @@ drop() { # LIST
     slow_cs=0 # An allowance that is longer than the leases would prevent its own next measurement.
     shut_guards "$1"
     delete_addresses "$1"
+    nat_state='' # The ruleset may have been flushed.
 }
 
 # ---------------------------------------------------------------- 1: extending
@@ -369,8 +371,10 @@ say_held() {
 finish_after_answer() {
     pick out "$released" "$opened"
     shut_guards "$picked"
-    [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || ! install_rules || has_own_rules=yes
-    watch_routed
+    [ "$known_line" = $parsed_count ] || { guard_nat "$extended"; known_line=$parsed_count; }
+    guard_nat "$released"
+    [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || install_rules
+    watch_expiry
     run_queues
 }
 
@@ -404,7 +408,7 @@ hold() { # with the lock
     fi
     check_guard
     plan_lifetimes
-    note_routed_dates
+    note_expiry_dates
     [ "$opened" = ' ' ] || acquire
     extend_guarded
     [ -z "$bare_extends" ] || extend_bare

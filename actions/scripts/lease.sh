@@ -6,7 +6,8 @@
 #   lists.sh       lists of addresses              neighbours.sh  announcements and probes
 #   leader.sh      epochs, clusters and the lock   hold.sh        the steps of a "hold" line
 #   addresses.sh   ip                              renew.sh       short leases
-#   ports.sh       ports that follow a lease       routed.sh      addresses that a routing daemon announces
+#   ports.sh       ports that follow a lease       expiry.sh      deleting what has expired
+#   nat.sh         the guard of DNAT
 #
 # THE PROTOCOL, which ephor-node speaks too. NAME is ADDRESS@DEVICE. UPTIME, UNTIL, DATE and CAP are centiseconds of
 # the node's /proc/uptime, and BOOT is its boot_id. Values are checked by patterns and never evaluated. A line has at
@@ -80,7 +81,7 @@
 # until an operator names another in the file "handover". Controllers of earlier versions name no cluster, and are
 # judged by their epoch alone.
 #
-# At the end of its input the loop exits. The addresses stay until the kernel ends their leases.
+# At the end of its input the loop exits. The addresses stay until their leases end.
 # shellcheck disable=SC2034,SC2086,SC2154 # The parts share their variables.
 PATH=/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL

@@ -108,12 +108,12 @@ were_seen_recently() {
 can_renew() {
     [ -n "$resident" ] && [ -n "$has_own_rules" ] && [ -n "$is_listed" ] && [ "$opened" = ' ' ] || return 1
     [ -n "$extends" ] && only_extends && [ $named_count -le $RESIDENT_MAX ] && [ "$named" = "$listed_for" ] || return 1
-    has_only_extended && check_dates && were_seen_recently
+    has_only_extended && check_dates && were_seen_recently && ! lacks_nat_rules
 }
 
 renew_unlocked() { # OWNED_GROUPS
     is_leader || return 1
-    note_routed_dates
+    note_expiry_dates
     if set_guards "$extended_groups" "$1"; then renew_ports; return; fi
     [ $tries -eq 1 ] || shut_guards "$extended" # They would end too late.
     return 1
@@ -136,7 +136,7 @@ renew() {
         remember "looked.$controller" "asked $asked_at"
         say "look $line_epoch $asked_at $base_until $moved_cs $words" >&6
     fi
-    watch_routed
+    watch_expiry
     run_queues
     [ $resident_bytes -lt $RESIDENT_BYTES ] || resident_start
     return 0

@@ -188,7 +188,7 @@ def test_the_addresses_of_a_new_leader_are_not_deleted(node):
     new.send(guarded(1, 2, words("~", V6)))
     new.holds(1, *V6)
     old.close()
-    claim(old.process.returncode == 0 and addresses().count("fd00::1:") == len(V6), addresses())
+    claim(old.process.wait(60) == 0 and addresses().count("fd00::1:") == len(V6), addresses())
 
 
 def test_a_grant_that_fails_leaves_no_older_one(node):

@@ -141,7 +141,7 @@ def test_the_gate_and_the_syntax_limit_them(shell):
     claim("elements = { 25 }" in here("nft", "list", "ruleset").stdout, "other ports are guarded")
 
 
-def test_an_address_on_lo_ends_with_its_lease(shell):
+def test_an_address_ends_with_its_lease(shell):
     p = Program(shell, "lease.sh")
     words = "~10.7.0.1@lo/{0} ~fd07::1@lo/{0} ~10.7.0.2@lo/{1} ~10.9.0.100@eth0/{0}"
 
@@ -157,9 +157,9 @@ def test_an_address_on_lo_ends_with_its_lease(shell):
         return p.line(("same 3", "held 3", "refused 3")).startswith("same") and is_whole and begun + 45
     date = wait_for("short leases", shorten)
     p.process.stdin.close()
-    wait_for("they are deleted", lambda: not re.search("10.7.0.1|fd07::1", addresses()))
+    wait_for("they are deleted", lambda: not re.search("10.7.0.1|fd07::1|10.9.0.100", addresses()))
     claim(uptime() >= date, "they were deleted during their leases")
-    claim("10.7.0.2" in addresses() and "10.9.0.100" in addresses(), addresses())
+    claim("10.7.0.2" in addresses(), addresses())
     p.process.kill()
 
 

@@ -84,9 +84,10 @@ def test_a_new_leader_waits_for_a_renewal(shell):
     other.close()
 
 
-def test_nothing_is_left_when_the_session_ends(shell):
+def test_nothing_is_left_when_the_session_and_its_leases_end(shell):
     p = begin(shell)
     claim(renew(p, 4), "not renewed")
+    scripts.hold_briefly(p, 5, "~", WORD)
     p.close()
     wait_for("all processes have ended", lambda: not subprocess.run(
         ["ip", "netns", "pids", NS], capture_output=True, check=True).stdout)

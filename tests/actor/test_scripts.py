@@ -20,7 +20,7 @@ TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
 STATE = "/run/ephor"
 PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "ports.sh",
-                      "routed.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
+                      "nat.sh", "expiry.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
          "order.sh": ["memory.sh", "agent.sh", "order.sh"],
          "ready.sh": ["memory.sh", "agent.sh", "ready.sh"], "check.sh": ["agent.sh", "check.sh"]}
 BOOT = open("/proc/sys/kernel/random/boot_id", encoding="ascii").read().strip()
@@ -47,6 +47,7 @@ class Program:
             ["nsenter", f"--mount={MOUNTS}", f"--net=/run/netns/{NS}", *self.command(shell, script)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.buffer = b""
+        self.is_native = script == "lease.sh" and shell[0].endswith("/ephor-node")
         if script == "lease.sh":
             Program.sessions += 1
             if cluster:
@@ -106,10 +107,14 @@ class Program:
         claim(line.startswith(f"outranked {seq} ") and why in line, line)
 
     def close(self):
+        """ephor-node closes its output, and goes on until its leases end."""
         self.process.stdin.close()
         try:
-            self.process.wait(HANG_S)
-        except subprocess.TimeoutExpired:
+            while self.any_line() is not None:
+                continue
+            if not self.is_native:
+                self.process.wait(HANG_S)
+        except (Late, subprocess.TimeoutExpired):
             self.process.kill()
             self.process.wait()
 
@@ -175,8 +180,16 @@ def hold_briefly(p, seq, sign, *names, left=60):
     raise Late(f"every line came too late: {answer}")
 
 
+def kill_all():
+    while pids := subprocess.check_output(["ip", "netns", "pids", NS]).split():
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(pid), signal.SIGKILL)
+
+
 def outlast_guards(*wanted):
-    """The kernel would remove these addresses a few seconds after their guards have shut."""
+    """The lease program would remove these addresses when their guards shut, and the kernel a few seconds later."""
+    kill_all()
     for address in wanted:
         more = ["nodad", "preferred_lft", "0"] if ":" in address else ["preferred_lft", "900"]
         subprocess.run(["ip", "-n", NS, "addr", "change", address, "dev", "eth0", "valid_lft", "900", *more], check=True)
@@ -552,8 +565,11 @@ def test_a_guard_is_opened_only_for_what_is_gone(shell):
     """What was held here before may still be there for a while, behind the guard that is shut."""
     p = Program(shell, "lease.sh")
     date = hold_briefly(p, 1, "^", "10.9.0.100@eth0")
+    kill_all()
+    is_left = uptime() < date  # Otherwise the program has deleted it.
+    p = Program(shell, "lease.sh")
     wait_for("the guard shuts", lambda: "10.9.0.100" not in alive())
-    claim("10.9.0.100" in addresses() or uptime() > date + 100, "the address ends behind the guard, not before")
+    claim("10.9.0.100" in addresses() or uptime() > date + 100 or not is_left, "the address ends behind the guard, not before")
     p.send(guarded(2, 1, "!10.9.0.100@eth0"))
     p.holds(2)
     claim("10.9.0.100" in alive() and "10.9.0.100" not in addresses(), f"{alive()} {addresses()}")
@@ -572,7 +588,7 @@ def test_a_guard_that_is_flushed_is_noticed(shell):
     p.holds(1, "10.9.0.100@eth0", "10.9.0.101@eth0")
     subprocess.run(["ip", "netns", "exec", NS, "nft", "flush", "ruleset"], check=True)
     p.send(guarded(2, 1, "~10.9.0.100@eth0 ~10.9.0.101@eth0"))
-    p.holds(2)
+    p.holds(2, *(["10.9.0.100@eth0", "10.9.0.101@eth0"] if p.is_native else []))  # Only ephor-node restores it.
     p.send(guarded(3, 1, "^10.9.0.100@eth0"))
     p.holds(3, "10.9.0.100@eth0")
     claim("10.9.0.100" in str(alive()), f"{alive()}")
@@ -600,6 +616,8 @@ def lifetime(address):
 
 def test_what_somebody_takes_away_is_noticed_soon(shell):
     p = Program(shell, "lease.sh")
+    if p.is_native:  # Otherwise it would restore the address.
+        run_there(f"touch {STATE}/freeze")
     p.send(guarded(1, 1, "^10.9.0.100@eth0 ^fd00::5@eth0"))
     p.holds(1, "10.9.0.100@eth0", "fd00::5@eth0")
     p.send(guarded(2, 1, "~10.9.0.100@eth0 ~fd00::5@eth0"))
@@ -1116,9 +1134,7 @@ def new_node(shell):
     try:
         yield shell
     finally:
-        for pid in subprocess.check_output(["ip", "netns", "pids", NS]).split():  # Some wait for the end of a lease.
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(int(pid), signal.SIGKILL)
+        kill_all()  # Some wait for the end of a lease.
         holder.kill()
         holder.wait()
         subprocess.run(["ip", "netns", "del", NS], check=False)

@@ -3,7 +3,7 @@
  * datagrams: valid ones, those with one flaw, and any bytes with or without a valid signature.
  *   NO-RESURRECTION  An address answers only until the latest date of a line that named it or of
  *                    the promises of all partners, and begins to answer only by a line that
- *                    acquires it.
+ *                    acquires it. What was removed returns only while its lease lasts.
  *   ONE-HOLDER       It promises only what the newest line says, and only for a signed request.
  *   WAIT-OUT         "held" and "same" name every address of Ephor's that the kernel has.
  *   Ports are open only while an answer names their address, and no longer than it may answer.
@@ -28,6 +28,8 @@ static const char *const keys[NODES] = {"k0", "k1", "k2"};
 
 struct played_address {
     bool is_reported;
+    bool is_removed;         /* An operator has deleted it, and no answer has left it out since. */
+    bool may_be_restored;    /* by the present step */
     int64_t open_until_ms;   /* Its ports are open until then. */
     int64_t allowed_ms;      /* by all lines so far */
     int64_t named_ms;        /* by the newest "hold"; 0: it is not named there, or has no date */
@@ -73,6 +75,7 @@ static void check_answer(void)
         struct played_address *a = &world.addresses[i];
         text_format(word, sizeof(word), " 10.0.0.%d@eth0", i);
         a->is_reported = is_held ? strstr(world.answer, word) != NULL : a->is_reported;
+        a->is_removed &= a->is_reported;
         check(a->is_reported || !kernel_has(&world.kernel, i));
         check(world.ports.has_failed || a->open_until_ms <= world.kernel.now_ms ||
               (a->is_reported && a->open_until_ms <= a->allowed_ms));
@@ -112,8 +115,9 @@ static void check_changes(enum holder_need need)
         bool adds =
             need == NEED_ADDRESS_CHANGES && lease->address_change == ADDRESS_SET && !lease->is_here;
         bool opens = need == NEED_GUARD_CHANGES && lease->guard_change == GUARD_OPEN;
+        const struct played_address *a = &world.addresses[kernel_number_of(&world.kernel, lease)];
         if (adds || opens)
-            check(world.addresses[kernel_number_of(&world.kernel, lease)].may_be_acquired);
+            check(a->may_be_acquired || a->may_be_restored);
     }
 }
 
@@ -129,6 +133,8 @@ static void perform(enum holder_need need)
 
 static void finish(enum holder_need need)
 {
+    for (struct played_address *a = world.addresses; a < world.addresses + ADDRESSES; a++)
+        a->may_be_restored = a->is_removed && world.kernel.now_ms < a->allowed_ms;
     for (int steps = 0; need != NEED_NOTHING;
          need = holder_step(&world.holder, world.kernel.now_ms)) {
         if (++steps > STEPS_MAX)
@@ -301,6 +307,13 @@ static void send_message(bool is_answer)
     finish(holder_wake(&world.holder, world.kernel.now_ms));
 }
 
+static void remove_address(unsigned number)
+{
+    world.addresses[number].is_removed |= kernel_has(&world.kernel, (int32_t)number);
+    world.kernel_addresses[number].life_ms = 0;
+    holder_note_address_event(&world.holder, world.kernel.now_ms);
+}
+
 static void play_event(unsigned event)
 {
     struct kernel_address *a = &world.kernel_addresses[event / 16 % ADDRESSES];
@@ -323,7 +336,7 @@ static void play_event(unsigned event)
     else if (event % 16 == 14)
         a->is_foreign = !a->is_foreign;
     else
-        a->life_ms = 0;
+        remove_address(event / 16 % ADDRESSES);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -136,11 +136,11 @@ TEST(an_extension_needs_a_lease_that_still_lasts, .rows = COUNT_OF(later_lines))
     ck_assert_int_eq(answers_until_ms(), later_lines[_i].until_ms);
 }
 
-TEST(a_repeated_line_does_not_put_back_a_deleted_address)
+TEST(a_repeated_line_does_not_put_back_an_address_whose_lease_has_ended)
 {
     send_line("hold 1 7 b 1300 400 +" VIP);
-    kernel.addresses[0].life_ms = 0;
-    send_line("repeat 2 7 b 1 1400");
+    kernel.now_ms = 13000;
+    send_line("repeat 2 7 b 1 1600");
     ck_assert_int_eq(answers_until_ms(), 0);
 }
 
@@ -217,6 +217,105 @@ TEST(a_node_obeys_the_newest_leader_of_its_own_cluster, .rows = COUNT_OF(memorie
     ck_assert_msg(strstr(answers, refusal == NULL ? "held" : refusal), "%s", answers);
     ck_assert_int_eq(answers_until_ms(), refusal == NULL ? 11000 : 0);
     ck_assert_str_eq(kernel.memory.word, refusal == NULL ? "7 c1 5" : memories[_i].memory.word);
+}
+
+/* ---------------------------------------------------------------- repairs */
+
+static void delete_address(void)
+{
+    kernel.addresses[0].life_ms = 0;
+    holder_note_address_event(&holder, kernel.now_ms);
+}
+
+static void flush_ruleset(void)
+{
+    kernel_replace_tables(&kernel, false);
+    holder_note_damaged_rules(&holder);
+}
+
+static const struct repair {
+    int64_t at_ms;
+    const char *line; /* It follows the damage at once. */
+    int64_t until_ms;
+    enum holder_need failing_need;
+} repairs[] = {
+    {10500, "clock", .until_ms = 11000},
+    {11000, "clock", .until_ms = 0},
+    {10999, "repeat 2 7 b 1 1150", .until_ms = 11500},
+    {11000, "repeat 2 7 b 1 1150", .until_ms = 0},
+    {10500, "repeat 2 7 b 1 1900", .until_ms = 11000},
+    {10500, "hold 2 7 b 1150 400", .until_ms = 0},
+    {10500, "hold 2 8 b 1150 400 ~" VIP "/1150", .until_ms = 0},
+    {10500, "clock", 0, NEED_GUARD_CHANGES},
+};
+
+TEST(what_was_removed_returns_only_for_the_rest_of_its_lease, .rows = 3 * COUNT_OF(repairs))
+{
+    const struct repair *row = &repairs[_i / 3];
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    kernel.now_ms = row->at_ms;
+    failing_need = row->failing_need;
+    if (_i % 3 != 0)
+        delete_address();
+    if (_i % 3 != 1)
+        flush_ruleset();
+    send_line(row->line);
+    run_until(row->at_ms + 100);
+    ck_assert_int_eq(answers_until_ms(), row->until_ms);
+    ck_assert(row->until_ms == 0 || strstr(answers, "restored "));
+}
+
+static const struct {
+    const char *line;
+    struct holder_memory memory;
+    int64_t until_ms;
+} deletions[] = {
+    {"hold 1 7 b 1300 400 +" VIP, {.word = "7 c1 5"}, 12020},
+    {"hold 1 7 b 1300 400 +" VIP "/keep", {.word = "7 c1 5"}, 0},
+    {"hold 1 7 b 1300 400 ^" VIP "/1300", {.word = "8 c2 1"}, 0},
+    {"hold 1 7 b 1300 400 ^" VIP "/1300", {.word = "7 c1 5", .freeze = "work"}, 0},
+};
+
+TEST(only_the_leading_session_restores_an_address_with_a_lease, .rows = COUNT_OF(deletions))
+{
+    send_line(deletions[_i].line);
+    kernel.memory = deletions[_i].memory;
+    delete_address();
+    run_until(START_MS + 100);
+    ck_assert_int_eq(answers_until_ms(), deletions[_i].until_ms);
+}
+
+TEST(an_address_is_not_restored_after_an_answer_has_left_it_out, .rows = 2)
+{
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    failing_need = NEED_ADDRESS_CHANGES;
+    delete_address();
+    run_until(START_MS + 100);
+    send_line(_i == 0 ? "clock" : "repeat 2 7 b 1 1100");
+    failing_need = NEED_NOTHING;
+    holder_note_address_event(&holder, kernel.now_ms);
+    run_until(START_MS + 200);
+    ck_assert_int_eq(answers_until_ms(), _i == 0 ? 11000 : 0);
+}
+
+TEST(a_program_that_keeps_deleting_the_address_is_not_fought, .rows = 2)
+{
+    send_line("hold 1 7 b 1400 400 ^" VIP "/1400");
+    for (int i = 0; i < 15; i++) {
+        delete_address();
+        run_until(kernel.now_ms + (_i == 0 ? 200 : 30));
+    }
+    ck_assert_int_eq(answers_until_ms(), _i == 0 ? 14000 : 0);
+}
+
+TEST(the_address_is_deleted_when_its_lease_ends)
+{
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    kernel_replace_tables(&kernel, false);
+    run_until(11000);
+    ck_assert(kernel_has(&kernel, 0));
+    run_until(11001);
+    ck_assert(!kernel_has(&kernel, 0));
 }
 
 /* ---------------------------------------------------------------- promises */

@@ -130,6 +130,14 @@ static void record_leader(struct holder_memory *memory, const struct holder *hol
         memory->handover[0] = '\0';
 }
 
+void kernel_replace_tables(struct kernel *kernel, bool has_rules)
+{
+    kernel->has_rules = has_rules;
+    kernel->token_ms = 0;
+    for (struct kernel_address *a = kernel->addresses; a < kernel->addresses + kernel->count; a++)
+        *a = (struct kernel_address){.life_ms = a->life_ms, .is_foreign = a->is_foreign};
+}
+
 void kernel_perform(struct kernel *kernel, struct holder *holder, enum holder_need need, bool fails)
 {
     if (need == NEED_ADDRESS_CHANGES)
@@ -142,6 +150,8 @@ void kernel_perform(struct kernel *kernel, struct holder *holder, enum holder_ne
         change_guards(kernel, holder);
     else if (need == NEED_GUARD_RULES)
         kernel->has_rules = true;
+    else if (need == NEED_GUARD_RESET)
+        kernel_replace_tables(kernel, true);
     else if (need == NEED_ADDRESSES)
         list_addresses(kernel, holder);
     else if (need == NEED_LEADER)

@@ -31,6 +31,8 @@ struct kernel {
 void kernel_perform(struct kernel *kernel, struct holder *holder, enum holder_need need,
                     bool fails);
 
+void kernel_replace_tables(struct kernel *kernel, bool has_rules); /* Their sets are empty. */
+
 int32_t kernel_number_of(const struct kernel *kernel, const struct lease *lease);
 void kernel_address_text(const struct kernel *kernel, int32_t number, char text[ADDRESS_SIZE]);
 
