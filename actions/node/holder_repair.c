@@ -58,6 +58,9 @@ static enum holder_need end_reset(struct holder *holder)
     holder->repair.lacks_rules = false;
     if (holder->ports != NULL)
         holder->ports->has_rules = false;
+    FOR_EACH_LEASE (holder, lease) /* A refused line has changed its kind, so it gets no guard. */
+        lease->is_doomed |=
+            lease->held_kind == LEASE_GUARDED && lease->kind != LEASE_GUARDED && !lease->acquires;
     if (!holder->has_rules) {
         holder_say(holder, "error cannot restore the guard: %s", holder->error);
         FOR_EACH_LEASE (holder, lease)

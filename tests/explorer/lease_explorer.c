@@ -6,9 +6,10 @@
  * Two controllers, of which the second has the higher epoch, send lines about one address, in time
  * or late. After each event:
  *   NO-RESURRECTION  The address answers no longer than a leader would wait for it, and begins to
- *                    answer only by a line that acquires it. A line of an old epoch changes
- * nothing. WAIT-OUT         "held" and "same" name the address if the kernel has it. LIVENESS A
- * line that acquires it in time and without a fault makes it answer. */
+ *                    answer only by a line that acquires it, or within the lease during which it
+ *                    was deleted. A line of an old epoch changes nothing.
+ *   WAIT-OUT         "held" and "same" name the address if the kernel has it.
+ *   LIVENESS         A line that acquires it in time and without a fault makes it answer. */
 #include "actions/node/holder.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
@@ -38,7 +39,7 @@ static const struct {
 } terms[] = {[GUARDED] = {1000, 50}, [BARE] = {2000, 500}, [KEPT] = {2000, INT64_MAX / 2}};
 
 enum verb { ACQUIRE_GUARDED, ACQUIRE_BARE, ACQUIRE_KEPT, EXTEND, REPEAT, RELEASE, VERBS };
-enum event { TICK, LONG_TICK, DELETE, CONFIGURE, FIRST_LINE };
+enum event { TICK, LONG_TICK, DELETE, CONFIGURE, FLUSH, WAKE, FIRST_LINE };
 enum { EVENTS = FIRST_LINE + SESSIONS * VERBS * 2 }; /* Each line is in time, or a tick late. */
 enum fault { FAILS, STALLS, IS_KILLED, FAULT_KINDS };
 
@@ -58,6 +59,8 @@ static struct world { /* Its pointers lead into this variable, also those of its
     int epoch;           /* the highest that the node has confirmed */
     enum kind kind;      /* of the newest grant */
     bool is_confirmed;   /* That grant is, so that leaders extend it. */
+    int64_t deleted_ms;  /* It was deleted from a lease that would have ended then. */
+    bool is_tended;      /* The session that has confirmed the last line still runs and leads. */
     int events_left, faults_left;
 } world;
 
@@ -100,9 +103,8 @@ static void on_answer(void *data, const char *text)
 }
 
 /* Returns false if the program is killed. */
-static bool carry_out(struct session *s, char *line, int fault)
+static bool finish(struct session *s, enum holder_need need, int fault)
 {
-    enum holder_need need = holder_read_line(&s->holder, line, world.kernel.now_ms);
     for (int i = 0; need != NEED_NOTHING; i++) {
         int kind = fault - 1 - FAULT_KINDS * i;
         check(i < NEEDS_MAX, "LIVENESS", "the line never ends");
@@ -114,6 +116,11 @@ static bool carry_out(struct session *s, char *line, int fault)
         frame->needs += frame->fault == 0;
     }
     return true;
+}
+
+static bool carry_out(struct session *s, char *line, int fault)
+{
+    return finish(s, holder_read_line(&s->holder, line, world.kernel.now_ms), fault);
 }
 
 static void begin_session(int number)
@@ -178,6 +185,7 @@ static void read_confirmation(struct session *s, const struct line *line)
         s->is_reported = strstr(strstr(frame->answers, "held "), "@eth0\n") != NULL;
     check(s->is_reported || !kernel_has(&world.kernel, 0), "WAIT-OUT", "it is not reported");
     world.epoch = line->epoch;
+    world.is_tended = true;
     if (!s->is_reported)
         world.promised_ms = 0;
     if (s->is_reported && acquires(line)) {
@@ -195,8 +203,9 @@ static void check_line(const struct line *line, bool is_outranked)
     check(!is_outranked || (before->life_ms == world.address.life_ms &&
                             before->alive_ms == world.address.alive_ms),
           "NO-RESURRECTION", "a line of an old epoch changes it");
-    check(!answers || acquires(line) || kernel_answers(&earlier, 0), "NO-RESURRECTION",
-          "a line that extends creates it");
+    check(!answers || acquires(line) || kernel_answers(&earlier, 0) ||
+              earlier.now_ms < world.deleted_ms,
+          "NO-RESURRECTION", "a line that extends creates it");
     check(answers || !acquires(line) || frame->fault > 0 || world.address.is_foreign ||
               has_said("outranked "),
           "LIVENESS", "it is not acquired");
@@ -217,10 +226,12 @@ static bool send_line(struct line line)
     if (!is_outranked)
         promise(&line);
     s->is_repeatable = line.verb == EXTEND || line.verb == REPEAT;
+    world.is_tended &= line.epoch <= world.epoch;
     bool lives = carry_out(s, text, frame->fault);
     if (has_said("held ") || has_said("same "))
         read_confirmation(s, &line);
     check_line(&line, is_outranked);
+    world.is_tended &= lives;
     if (!lives)
         begin_session(line.epoch - 1);
     return true;
@@ -228,19 +239,63 @@ static bool send_line(struct line line)
 
 /* ---------------------------------------------------------------- the search */
 
+/* Each session does what is due without a line. */
+static void wake_sessions(int fault)
+{
+    for (int i = 0; i < SESSIONS; i++) {
+        struct session *s = &world.sessions[i];
+        for (; holder_next_ms(&s->holder, false) <= world.kernel.now_ms; fault = 0) {
+            if (finish(s, holder_wake(&s->holder, world.kernel.now_ms), fault))
+                continue;
+            world.is_tended = false;
+            begin_session(i);
+        }
+    }
+}
+
+/* Only a program that works can make up for a flush. */
+static bool flush_ruleset(void)
+{
+    if (!world.is_tended || (frame->fault > 0 && (frame->fault - 1) % FAULT_KINDS != STALLS))
+        return false;
+    kernel_replace_tables(&world.kernel, false);
+    for (int i = 0; i < SESSIONS; i++)
+        holder_note_damaged_rules(&world.sessions[i].holder);
+    wake_sessions(frame->fault);
+    return true;
+}
+
+static void delete_address(void)
+{
+    if (kernel_has(&world.kernel, 0))
+        world.deleted_ms =
+            world.kind == BARE ? world.address.life_ms : kernel_answers_until_ms(&world.kernel, 0);
+    world.address.life_ms = 0;
+    for (int i = 0; i < SESSIONS; i++) /* The event is dated so that the repair is due at once. */
+        holder_note_address_event(&world.sessions[i].holder, 0);
+}
+
 static bool play_event(int event)
 {
-    static const char *const texts[] = {"time passes", "much time passes", "an operator deletes it",
-                                        "an operator adds or deletes it without the mark"};
+    static const char *const texts[] = {"time passes",
+                                        "much time passes",
+                                        "an operator deletes it",
+                                        "an operator adds or deletes it without the mark",
+                                        "the ruleset is flushed",
+                                        "the sessions wake"};
     int n = event - FIRST_LINE;
     if (event >= FIRST_LINE)
         return send_line((struct line){
             .epoch = n / 2 / VERBS + 1, .verb = (enum verb)(n / 2 % VERBS), .is_late = n % 2 == 1});
     text_copy(frame->text, sizeof(frame->text), texts[event]);
-    if (event == TICK || event == LONG_TICK)
+    if (event == FLUSH)
+        return flush_ruleset();
+    if (event == WAKE)
+        wake_sessions(frame->fault);
+    else if (event == TICK || event == LONG_TICK)
         world.kernel.now_ms += event == TICK ? TICK_MS : 2 * TICK_MS;
     else
-        world.address.life_ms = 0;
+        delete_address();
     world.address.is_foreign ^= event == CONFIGURE;
     return true;
 }
