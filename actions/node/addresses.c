@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/utsname.h>
 
@@ -19,10 +20,19 @@ enum { MARK_METRIC = 74907490 };
 
 static const uint32_t forever = UINT32_MAX;
 
+/* if_nametoindex and if_indextoname would open a socket for each call. */
+static bool look_up_device(const struct system *system, unsigned long call, struct ifreq *request)
+{
+    return ioctl(mnl_socket_get_fd(system->routes.socket), call, request) == 0;
+}
+
 unsigned addresses_device_index(struct system *system, const char *name)
 {
     if (strcmp(system->device.name, name) != 0) {
-        system->device.index = if_nametoindex(name);
+        struct ifreq request = {.ifr_ifindex = 0};
+        bool exists = text_copy(request.ifr_name, IFNAMSIZ, name) &&
+                      look_up_device(system, SIOCGIFINDEX, &request);
+        system->device.index = exists ? (unsigned)request.ifr_ifindex : 0;
         text_copy(system->device.name, sizeof(system->device.name), name);
     }
     return system->device.index;
@@ -31,9 +41,10 @@ unsigned addresses_device_index(struct system *system, const char *name)
 bool addresses_device_name(struct system *system, unsigned index, char name[INTERFACE_SIZE])
 {
     if (system->device.name[0] == '\0' || system->device.index != index) {
+        struct ifreq request = {.ifr_ifindex = (int)index};
         system->device.index = index;
-        if (if_indextoname(index, system->device.name) == NULL)
-            system->device.name[0] = '\0';
+        text_copy(system->device.name, sizeof(system->device.name),
+                  look_up_device(system, SIOCGIFNAME, &request) ? request.ifr_name : "");
     }
     return text_copy(name, INTERFACE_SIZE, system->device.name) && name[0] != '\0';
 }

@@ -16,7 +16,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { LIST_EVERY_MS = 1000 }; /* while a line is repeated */
+/* While a line is repeated, a listing only has to find foreign addresses and changes of the gate.
+ */
+enum { LIST_EVERY_MS = 1500, LIST_EACH_MS = 5 };
 enum { REPAIR_AGAIN_MS = 100 };
 
 static const int64_t date_max_cs = INT64_MAX / 64; /* Sums of dates do not overflow. */
@@ -164,7 +166,8 @@ static enum holder_need hold_in_time(struct holder *holder)
     if (refusal != NULL)
         return holder_refuse(holder, refusal);
     holder->line.begun_ms = holder->now_ms;
-    bool is_listed = holder->listed_ms > 0 && holder->now_ms - holder->listed_ms < LIST_EVERY_MS;
+    bool is_listed = holder->listed_ms > 0 && holder->now_ms - holder->listed_ms <
+                                                  LIST_EVERY_MS + holder->count * LIST_EACH_MS;
     FOR_EACH_LEASE (holder, lease)
         is_listed = is_listed && lease->kind != LEASE_BARE; /* To renew one would create it. */
     return is_listed ? holder_hold(holder) : holder_list_addresses(holder, hold_listed);

@@ -16,8 +16,8 @@ enum {
     OWNED_MS = 20000,    /* The guard blocks an address for so long after its lifetime ... */
     OWNED_MIN_MS = 5000, /* ... and at least so long; the kernel removes addresses late. */
     /* The extra lifetime, in microseconds for the square of the number of addresses. Renewing then
-     * takes 0.5 % of a core. */
-    EXTRA_V4_US = 1,
+     * takes at most 0.5 % of a core. */
+    EXTRA_V4_US = 10,
     EXTRA_V6_US = 160,
     CLEANUP_AGAIN_MS = 1000,
 };

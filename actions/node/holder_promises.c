@@ -41,7 +41,7 @@ static enum holder_need end_recheck(struct holder *holder)
 enum holder_need holder_recheck(struct holder *holder, int64_t now_ms)
 {
     holder->now_ms = now_ms;
-    return holder_port(holder) == 0 ? NEED_NOTHING : holder_await(holder, NEED_MEMORY, end_recheck);
+    return holder->is_leader ? holder_await(holder, NEED_MEMORY, end_recheck) : NEED_NOTHING;
 }
 
 /* The lease of the next word of the datagram; NULL: the word is not known. */

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/param.h>
 #include <sys/random.h>
 #include <sys/signalfd.h>
@@ -154,13 +155,6 @@ static void read_datagrams(struct program *program)
         finish(program, holder_read_datagram(&system->holder, bytes, (size_t)size, now_mono_ms()));
 }
 
-static void read_changes(struct program *program)
-{
-    char events[4096];
-    if (read(program->system.port.watch_fd, events, sizeof(events)) > 0)
-        finish(program, holder_recheck(&program->system.holder, now_mono_ms()));
-}
-
 /* sshd keeps the session until these are closed. */
 static void close_channel(struct program *program)
 {
@@ -192,7 +186,7 @@ static bool run_once(struct program *program)
         [FD_OUTPUT] = {program->output.size > 0 ? STDOUT_FILENO : -1, POLLOUT, 0},
         [FD_HANGUP] = {program->hangup_fd, POLLIN, 0},
         [FD_PORT] = {port_ms == INT64_MAX ? system->port.fd : -1, POLLIN, 0},
-        [FD_WATCH] = {system->port.watch_fd, POLLIN, 0},
+        [FD_WATCH] = {system->holder.is_leader ? system->changes_fd : -1, POLLIN, 0},
         [FD_EVENTS] = {system->holder.is_leader ? system->watch.fd : -1, POLLIN, 0},
         [FD_ARP] = {is_probing ? system->arp_fd : -1, POLLIN, 0},
         [FD_ICMP6] = {is_probing ? system->icmp6_fd : -1, POLLIN, 0}};
@@ -208,7 +202,7 @@ static bool run_once(struct program *program)
     if (fds[FD_INPUT].revents != 0 && program->has_channel)
         read_lines(program);
     if (fds[FD_WATCH].revents != 0)
-        read_changes(program);
+        finish(program, holder_recheck(&system->holder, now_mono_ms()));
     if (fds[FD_PORT].revents != 0)
         read_datagrams(program);
     if (is_due)
@@ -223,6 +217,7 @@ static const char *open_system(struct system *system)
     if (memory_read_line(AT_FDCWD, "/proc/sys/kernel/random/boot_id", system->holder.boot,
                          sizeof(system->holder.boot)) != 0)
         return "cannot read /proc/sys/kernel/random/boot_id";
+    system->changes_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     if (!memory_open(system) || faccessat(system->folder_fd, ".", W_OK, AT_EACCESS) != 0)
         return "cannot write /run/ephor; ephor-node has to run as root";
     if (netlink_open(&system->routes, NETLINK_ROUTE) != 0)
@@ -315,8 +310,7 @@ static int release(struct program *program)
 
 static int run(int (*work)(struct program *program), bool uses_gate)
 {
-    struct program program = {
-        .system = {.folder_fd = -1, .lock_fd = -1, .port = {.fd = -1, .watch_fd = -1}}};
+    struct program program = {.system = {.folder_fd = -1, .lock_fd = -1, .port = {.fd = -1}}};
     struct holder *holder = &program.system.holder;
     privileges_lock_code();
     struct lease *leases = calloc(LEASES_MAX, sizeof(*leases)); /* Unused pages take no memory. */

@@ -14,11 +14,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { WAIT_MAX_MS = 2000, WAIT_STEP_MS = 2 };
+enum { WAIT_MAX_MS = 2000, WAIT_STEP_MS = 2, RECALL_EVERY_MS = 10000 };
 
 static const char locked_text[] = "another session holds the lock";
 
@@ -55,34 +56,57 @@ static bool remember(const struct system *system, const char *name, const char *
     return is_written;
 }
 
-/* The folder and the lock are opened for each line, since an operator may have removed them. */
+static void close_file(int *fd)
+{
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+}
+
+/* The folder and the lock are opened after each change, since an operator may have removed them.
+ * The watch comes first, so that it reports whatever happens to them afterwards. */
 bool memory_open(struct system *system)
 {
-    if (system->folder_fd >= 0)
-        close(system->folder_fd);
+    const uint32_t changes = IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF;
+    close_file(&system->folder_fd);
+    close_file(&system->lock_fd);
+    system->recalled_ms = -RECALL_EVERY_MS;
+    mkdir(FOLDER, 0700);
+    system->is_watched = inotify_add_watch(system->changes_fd, FOLDER, changes) >= 0;
     system->folder_fd = open(FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (system->folder_fd < 0 && mkdir(FOLDER, 0700) == 0)
-        system->folder_fd = open(FOLDER, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return system->folder_fd >= 0;
 }
 
 static bool lock(struct system *system)
 {
     int64_t until_ms = now_mono_ms() + WAIT_MAX_MS;
-    system->lock_fd = openat(system->folder_fd, "lock", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (system->lock_fd < 0)
+        system->lock_fd = openat(system->folder_fd, "lock", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     while (system->lock_fd >= 0 && now_mono_ms() < until_ms) {
-        if (flock(system->lock_fd, LOCK_EX | LOCK_NB) == 0)
+        system->is_locked = flock(system->lock_fd, LOCK_EX | LOCK_NB) == 0;
+        if (system->is_locked)
             return true;
         poll(NULL, 0, WAIT_STEP_MS);
     }
+    fail(system, system->lock_fd < 0 ? "cannot write " FOLDER : locked_text);
     return false;
 }
 
 void memory_unlock(struct system *system)
 {
-    if (system->lock_fd >= 0)
-        close(system->lock_fd);
-    system->lock_fd = -1;
+    if (system->is_locked)
+        flock(system->lock_fd, LOCK_UN);
+    system->is_locked = false;
+}
+
+/* The kernel queues an event before the call that caused it returns, so none is missed under the
+ * lock. It reports no mount over the folder, which is why the files are also read now and then. */
+static bool is_unchanged(struct system *system)
+{
+    char events[4096];
+    while (read(system->changes_fd, events, sizeof(events)) > 0)
+        system->is_watched = false;
+    return system->is_watched && system->holder.now_ms - system->recalled_ms < RECALL_EVERY_MS;
 }
 
 /* What cannot be read must not count as removed by an operator, which would release the node. */
@@ -97,14 +121,17 @@ static void recall(struct system *system, const char *name, char text[TEXT_SIZE]
 void memory_read(struct system *system, bool locks)
 {
     struct holder_memory *memory = &system->holder.memory;
+    if (locks && system->lock_fd >= 0)
+        system->is_locked = flock(system->lock_fd, LOCK_EX | LOCK_NB) == 0;
+    if (is_unchanged(system) && locks == system->is_locked)
+        return;
+    memory_unlock(system);
     if (!memory_open(system)) {
         fail(system, "cannot open " FOLDER);
         return;
     }
-    if (locks && !lock(system)) {
-        fail(system, system->lock_fd < 0 ? "cannot write " FOLDER : locked_text);
+    if (locks && !lock(system))
         return;
-    }
     recall(system, "cluster", memory->cluster);
     recall(system, "handover", memory->handover);
     recall(system, "epoch", memory->epoch);
@@ -113,6 +140,8 @@ void memory_read(struct system *system, bool locks)
         memory->freeze[0] == '\0')
         text_copy(memory->freeze, TEXT_SIZE, "it gives no reason");
     memory->is_leaving = faccessat(system->folder_fd, "leaving", F_OK, 0) == 0;
+    if (!holder_has_failed(&system->holder))
+        system->recalled_ms = system->holder.now_ms;
 }
 
 void memory_record_leave(struct system *system)

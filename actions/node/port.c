@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <unistd.h>
 
 enum {
@@ -37,9 +36,7 @@ void port_close(struct port *port)
 {
     if (port->fd >= 0)
         close(port->fd);
-    if (port->watch_fd >= 0)
-        close(port->watch_fd);
-    port->fd = port->watch_fd = -1;
+    port->fd = -1;
 }
 
 /* Returns 0 or an errno. */
@@ -58,10 +55,6 @@ static int open_port(struct port *port)
         return errno;
     setsockopt(port->fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
     setsockopt(port->fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
-    /* Without this, the next datagram or test of the peers shows that another session leads. */
-    port->watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-    if (port->watch_fd >= 0)
-        inotify_add_watch(port->watch_fd, FOLDER, IN_MODIFY | IN_DELETE);
     return 0;
 }
 
@@ -81,7 +74,7 @@ int64_t port_adjust(struct system *system, int64_t now_ms, struct buf *output)
     struct port *port = &system->port;
     if (port->number != holder_port(&system->holder)) {
         port_close(port);
-        *port = (struct port){.fd = -1, .watch_fd = -1, .number = holder_port(&system->holder)};
+        *port = (struct port){.fd = -1, .number = holder_port(&system->holder)};
     }
     int error = port->number != 0 && port->fd < 0 && now_ms >= port->again_ms ? open_port(port) : 0;
     if (error != 0)

@@ -27,9 +27,8 @@ struct link_facts { /* of a device, for announcements and probes */
     int64_t asked_ms; /* for that MAC */
 };
 
-struct port {     /* for promises */
-    int fd;       /* -1: not open */
-    int watch_fd; /* It tells of changes in /run/ephor while the port is open; -1: it does not. */
+struct port { /* for promises */
+    int fd;   /* -1: not open */
     uint16_t number;
     bool is_v6;        /* The socket serves both families. */
     int64_t again_ms;  /* It is neither opened nor read before. */
@@ -70,8 +69,11 @@ struct system {
     struct renewal renewal;
     struct nat nat;
     struct watch watch;
-    int folder_fd, lock_fd; /* -1: not open */
-    int arp_fd, icmp6_fd;   /* -1: not available */
+    int folder_fd, lock_fd, changes_fd; /* Each is -1 if it is not open. The last is inotify. */
+    bool is_locked;
+    bool is_watched;      /* The folder has not changed since it was opened. */
+    int64_t recalled_ms;  /* holder.memory was read then. */
+    int arp_fd, icmp6_fd; /* -1: not available */
     struct port port;
     struct link_facts links[LINKS_MAX];
     struct {
