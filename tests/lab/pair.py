@@ -1,6 +1,8 @@
 """Two machines, each a controller and a node, with the default lease."""
+import json
 import os
 import subprocess
+from pathlib import Path
 from typing import Any
 
 from lab import VIP, Tool, claim, claim_served, no_lapse, stays, wait_for
@@ -76,6 +78,23 @@ def take_over(controller: Any) -> str:
 
 def problems_of(controller: Any) -> dict[str, Any]:
     return {problem["object"]: problem for problem in controller.json("status")["problems"]}
+
+
+def add_receiver(lab: Any) -> None:
+    told = Path(lab.path("told"))
+    told.touch()
+    told.chmod(0o666)
+    receiver = f'after = "1s"; group_wait = "1s"; type = "command"; command = [ "/bin/sh", "-c", "grep . >>{told}" ];'
+    lab.edit_all(("checks : {", "receivers : { ops : { %s }; };\nchecks : {" % receiver))
+    lab.cluster["c1"].ctl("config", "apply", "--yes")
+
+
+def last_notice(lab: Any, name: str, text: str = "") -> dict[str, Any]:
+    """Returns the newest item about this object that contains the text, or an empty one."""
+    lines = Path(lab.path("told")).read_text("utf-8").split("\n")[:-1]
+    items = [item for line in lines for item in json.loads(line)["items"]
+             if item["object"] == name and text in item["text"]]
+    return dict(items[-1]) if items else {}
 
 
 def start_client(lab: Any) -> None:

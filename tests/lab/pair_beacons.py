@@ -1,11 +1,9 @@
 """With the gateway, either machine of a pair serves when the other one does not."""
-import json
 import subprocess
-from pathlib import Path
 from typing import Any
 
-from lab import stays, wait_for
-from pair import GATEWAY, await_pair, form, lead, set_filter, switch_off, switch_on
+from lab import claim, stays, wait_for
+from pair import GATEWAY, add_receiver, await_pair, form, last_notice, lead, set_filter, switch_off, switch_on
 from pair_alone import status_of
 from scenario import scenario
 
@@ -51,15 +49,10 @@ def beacons_alone_end_two_holders(lab: Any) -> None:
 @scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=50)
 def the_alerts_of_a_dropped_history_end(lab: Any) -> None:
     def is_last_state(node: str, is_ok: bool) -> bool:
-        states = [item["state"] for line in told.read_text("utf-8").split("\n")[:-1]
-                  for item in json.loads(line)["items"] if item["object"] == node]
-        return bool(states) and (states[-1] == "ok") == is_ok
-    cluster, told = form(lab, GATEWAY), Path(lab.path("told"))
-    told.touch()
-    told.chmod(0o666)
-    receiver = f'after = "1s"; group_wait = "1s"; type = "command"; command = [ "/bin/sh", "-c", "grep . >>{told}" ];'
-    lab.edit_all(("checks : {", "receivers : { ops : { %s }; };\nchecks : {" % receiver))
-    cluster["c1"].ctl("config", "apply", "--yes")
+        state = last_notice(lab, node).get("state")
+        return state is not None and (state == "ok") == is_ok
+    cluster = form(lab, GATEWAY)
+    add_receiver(lab)
     switch_off(lab, 1)
     wait_for("c2 has notified the failure of n1", lambda: is_last_state("n1", False) and any(
         row["event"] == "notice" and "n1 " in row["text"] for row in cluster["c2"].journal()), 60)
@@ -72,9 +65,10 @@ def the_alerts_of_a_dropped_history_end(lab: Any) -> None:
     wait_for("the recovery of n1 is notified", lambda: is_last_state("n1", True), 60)
 
 
-@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=50)
 def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> None:
     cluster = form(lab, GATEWAY)
+    add_receiver(lab)
     lead(lab, "c2")
     nft = ["ip", "netns", "exec", lab.ns("n1"), "nft"]
     subprocess.run([*nft, "table inet closed { chain in { type filter hook input priority -10; "
@@ -86,5 +80,8 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
     lab.client_reaches("n2", 60)
     wait_for("c2 says that c1 decides", lambda: all(
         text in status_of(cluster["c2"]) for text in ("Outdated data: c1 leads without", "7473")))
+    notice = wait_for("beacons do not silence c2", lambda: last_notice(lab, "c2", "c1 appears to lead alone"), 60)
+    claim("web" not in notice["text"], f"c2 judges by its outdated state: {notice}")
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)
+    wait_for("c2 notifies the end", lambda: last_notice(lab, "c2", "has a leader again"))

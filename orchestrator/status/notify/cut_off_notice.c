@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/status/view/leaderless.h"
 
 #include <errno.h>
@@ -57,6 +58,42 @@ __attribute__((format(printf, 2, 3))) static void add_text(struct notice_item *i
     va_end(ap);
 }
 
+/* A sole voter that reports over an authenticated link always names the partner that it awaits. */
+bool cut_off_hears_only_beacons(const struct feed *feed)
+{
+    return feed->state->left_out_by != 0 && feed->state->awaited_partner == 0;
+}
+
+static bool has_failing_vip(const struct view *view, const struct service *s)
+{
+    for (int32_t i = s->vips; i != NONE; i = core_vip(view->core, i)->next) {
+        const struct vip *vip = core_vip(view->core, i);
+        if (!site_vip_is_unused(view->core, vip) && leaderless_vip(view, vip) == SIGHTING_DOWN)
+            return true;
+    }
+    return false;
+}
+
+/* The other controller may have moved the services, so only their addresses can be judged. */
+static uint32_t describe_beacons(const struct view *view, struct notice_item *item)
+{
+    const char *other = quorum_loss_name(view->feed->state, view->feed->state->left_out_by);
+    uint32_t down = 0;
+    for (int32_t i = 0; i < core_service_count(view->core); i++)
+        if (has_failing_vip(view, core_service(view->core, i)) && down++ == 0)
+            add_text(item, "the address of %s fails its check; ",
+                     service_name(core_service(view->core, i)));
+    if (down > 1)
+        add_text(item, "so do %u more; ", down - 1);
+    add_text(item, "%s appears to lead alone, but %s cannot connect to it and moves nothing", other,
+             view->feed->controller_name);
+    text_format_words(item->advice, sizeof(item->advice),
+                      "run 'ephorctl status' on %s, and check that no firewall blocks the port of "
+                      "the cluster (7473 by default)",
+                      other);
+    return down;
+}
+
 /* The services come first, because they decide whether the reader has to get up. */
 uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
 {
@@ -64,6 +101,8 @@ uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
     struct diagnosis diagnosis;
     char names[LINE_SIZE];
     item->text[0] = '\0';
+    if (cut_off_hears_only_beacons(view->feed))
+        return describe_beacons(view, item);
     if (counts.down > 0)
         add_text(item, "%s %s down; ", name_services(view, STATE_CRITICAL, names),
                  counts.down == 1 ? "is" : "are");

@@ -10,6 +10,10 @@
  * the last time at which another controller was ahead of it. */
 bool cut_off_is_due(const struct feed *feed, int64_t lost_ms, int64_t now_ms, int64_t *behind_ms);
 
+/* Do only beacons claim that the other controller leads? Any machine on the link can send those, so
+ * they change the text of the notification, but never suppress it. */
+bool cut_off_hears_only_beacons(const struct feed *feed);
+
 /* Writes text and advice, and returns the number of services that are down. */
 uint32_t cut_off_describe(const struct view *view, struct notice_item *item);
 

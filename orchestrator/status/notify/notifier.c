@@ -456,8 +456,8 @@ static bool leads(struct notifier *n, int64_t now_ms)
 
 static void watch_quorum(struct notifier *n, int64_t now_ms)
 {
-    bool has_leader =
-        n->feed->is_leading || n->feed->state->leader != 0 || n->feed->state->left_out_by != 0;
+    bool has_leader = n->feed->is_leading || n->feed->state->leader != 0 ||
+                      (n->feed->state->left_out_by != 0 && !cut_off_hears_only_beacons(n->feed));
     if (has_leader != (n->cut_off_since_ms == 0))
         n->cut_off_since_ms = has_leader ? 0 : now_ms;
     if (has_leader) {

@@ -17,7 +17,7 @@ struct leaderless_counts {
     uint32_t working, unknown, down; /* services */
 };
 
-/* These apply only while view->loss.is_lost. */
+/* These apply only while view->loss.is_lost, except for SIGHTING_DOWN of an address. */
 enum sighting leaderless_vip(const struct view *view, const struct vip *vip);
 struct leaderless_counts leaderless_count(const struct view *view);
 
