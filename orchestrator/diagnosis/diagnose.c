@@ -11,6 +11,7 @@
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
+#include "orchestrator/diagnosis/lockout.h"
 #include "orchestrator/diagnosis/outage.h"
 
 #include <string.h>
@@ -352,6 +353,8 @@ void diagnose_check(const struct core *core, int32_t i, struct diagnosis *diagno
         if (diagnosis->kind == DIAGNOSIS_WRONG && concern.cause == CAUSE_WRONG &&
             diagnose_is_measured(core, concern.check))
             diagnosis->kind = DIAGNOSIS_LIMIT;
+        if (sight.good == 0 && survey_is_lost(concern.cause))
+            lockout_diagnose(core, &concern, diagnosis);
     }
     if (check->scope == SCOPE_VIP && concern.node == NONE && diagnosis->kind == DIAGNOSIS_UNKNOWN)
         diagnose_add_clause(diagnosis->evidence, "no node holds the address");

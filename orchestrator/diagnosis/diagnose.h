@@ -12,6 +12,7 @@
  * remain, the check gets that diagnosis.
  *   CUT_OFF  None of the controllers that should run it can check.
  *   PATH     It fails from only one controller, in a way that the network can cause.
+ *   SSH      It is of an address and lost, while the node answers but the leader cannot log in.
  *   PARENT   It is lost from all controllers, and all parents of its node are down.
  *   UNKNOWN  Only one controller reports, and it has lost all nodes.
  *   DEAD     All checks of its node are lost from all controllers, and SSH does not work.

@@ -2,4 +2,5 @@
 libcore_a_SOURCES += \
 	orchestrator/diagnosis/diagnose.c orchestrator/diagnosis/diagnose.h \
 	orchestrator/diagnosis/diagnose_text.c orchestrator/diagnosis/diagnose_text.h \
+	orchestrator/diagnosis/lockout.c orchestrator/diagnosis/lockout.h \
 	orchestrator/diagnosis/outage.c orchestrator/diagnosis/outage.h

@@ -50,7 +50,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/state/snapshot_restraint.c \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \
 	orchestrator/core/recovery/spread.c orchestrator/core/state/stale.c orchestrator/core/step.c \
-	orchestrator/diagnosis/outage.c \
+	orchestrator/diagnosis/lockout.c orchestrator/diagnosis/outage.c \
 	orchestrator/core/verdicts/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/words.c
