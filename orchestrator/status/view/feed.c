@@ -207,6 +207,10 @@ static void take_state(struct feed *feed, const Ephor__FeedState *m)
     keep_state(feed, m);
     if (has_leader != (feed->leaderless_ms == 0))
         feed->leaderless_ms = has_leader ? 0 : now_mono_ms();
+    if (feed_find_unjoined(feed) == NULL)
+        feed->unjoined_ms = 0;
+    else if (feed->unjoined_ms == 0)
+        feed->unjoined_ms = now_mono_ms();
     feed->is_leading = m->leading;
     feed->term = m->term;
     feed->commit_index = m->commit_index;

@@ -79,6 +79,7 @@ struct feed {
     uint64_t changes;        /* of what people are shown and the log does not have, counted */
     uint64_t seen_index;     /* of the newest fact that came, over whichever link */
     int64_t leaderless_ms;   /* since when no leader is known, by the machine's clock; 0: one is */
+    int64_t unjoined_ms;     /* Since then feed_find_unjoined has had a result; 0: It has none. */
     bool has_caught_up;      /* once, with all that was agreed before this process started */
 
     struct channel *channels;
@@ -145,5 +146,8 @@ static inline const struct label_index *feed_labels(const struct feed *feed)
 {
     return feed->machine.source.len > 0 ? &feed->labels : &feed->file_labels;
 }
+
+/* Returns a controller that was added but has never connected, or NULL. */
+const Ephor__ClusterMember *feed_find_unjoined(const struct feed *feed);
 
 #endif

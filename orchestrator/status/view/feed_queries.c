@@ -37,3 +37,15 @@ const struct channel *feed_channel(const struct feed *feed, int32_t node)
 {
     return feed_find_channel(feed, (uint32_t)node, core_node(feed->machine.core, node)->name);
 }
+
+const Ephor__ClusterMember *feed_find_unjoined(const struct feed *feed)
+{
+    const Ephor__Membership *members = feed->state == NULL ? NULL : feed->state->members;
+    for (size_t i = 0; members != NULL && i < members->n_members; i++) {
+        const Ephor__ClusterMember *member = members->members[i];
+        if (member->incarnation == 0 && member->kind == EPHOR__MEMBER_KIND__LEARNER &&
+            member->id != feed->controller)
+            return member;
+    }
+    return NULL;
+}

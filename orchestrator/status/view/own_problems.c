@@ -4,6 +4,7 @@
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/findings.h"
+#include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/process/process.h"
 
@@ -39,6 +40,22 @@ static void find_history_problem(struct view *view)
                       text_from_age(lead, sizeof(lead), lead_ms));
 }
 
+/* It is shown but not notified, because a person may take any time to install the bundle. */
+static void find_unjoined(struct view *view)
+{
+    enum { JOIN_MS = 30000 };
+    const Ephor__ClusterMember *member = feed_find_unjoined(view->feed);
+    char object[ID_SIZE];
+    if (member == NULL || view->core == NULL || !feed_is_fresh(view->feed) ||
+        now_mono_ms() - view->feed->unjoined_ms < JOIN_MS)
+        return;
+    text_format(object, sizeof(object), "controller %s", member->name);
+    view_add_note(view, STATE_WARNING, object,
+                  "it has not joined yet: set it up with its bundle, and check that no firewall "
+                  "blocks the port of the cluster (%s)",
+                  member->address);
+}
+
 void findings_add_own(struct view *view)
 {
     const struct feed *feed = view->feed;
@@ -58,6 +75,7 @@ void findings_add_own(struct view *view)
         *view_add_note(view, storage.state, storage.object, "%s", storage.text) = storage.diagnosis;
     find_certificate_problem(view);
     find_history_problem(view);
+    find_unjoined(view);
     if (!feed->is_responsive)
         view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s",
                       feed->calm_text);
