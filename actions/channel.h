@@ -48,8 +48,22 @@ static inline bool channel_is_from_sudo(const char *line)
     return strstr(line, "sudo: ") != NULL || strstr(line, "sudoers") != NULL;
 }
 
-/* Remedies, short enough for TEXT_SIZE. ready.sh has a copy of the second one. */
-#define CHANNEL_SUDO_ADVICE "ssh.sudo needs NOPASSWD in sudoers"
+/* Is it about "requiretty"? Older versions also mention the tty when they lack a password. */
+static inline bool channel_sudo_needs_tty(const char *line)
+{
+    return strstr(line, " tty ") != NULL && strstr(line, "askpass") == NULL;
+}
+
+/* Returns the remedy to append to a line, or "" if that is not from sudo. */
+static inline const char *channel_sudo_advice(const char *line)
+{
+    if (!channel_is_from_sudo(line))
+        return "";
+    return channel_sudo_needs_tty(line) ? "; ssh.sudo needs 'Defaults:USER !requiretty' in sudoers"
+                                        : "; ssh.sudo needs NOPASSWD in sudoers";
+}
+
+/* This remedy is short enough for TEXT_SIZE. ready.sh has a copy of it. */
 #define CHANNEL_ROOT_ADVICE \
     "may not change addresses: set ssh.sudo = true, or see ephor-gate(8) for sudo with the gate"
 

@@ -365,7 +365,7 @@ paths:
   /api/v1/recheck:
     post:
       tags: [act]
-      summary: Run the checks of an object now
+      summary: Run the checks of an object now, and test the SSH logins of a node or member
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [object], properties: {object: {type: string, description: 'A service, node, VIP, check, or SERVICE/NODE'}}, additionalProperties: false}}}}
       responses: *done
@@ -690,7 +690,7 @@ components:
         state: {$ref: '#/components/schemas/State'}
         transport: {enum: [ssh, local, none]}
         reachable: {type: [boolean, 'null']}
-        logins: {type: array, description: 'SSH logins of the controllers that have tried', items: {type: object, required: [controller, error], properties: {controller: {type: string}, error: {type: [string, 'null']}}}}
+        logins: {type: array, description: 'SSH logins of the controllers that have tried', items: {type: object, required: [controller, error], properties: {controller: {type: string}, error: {type: [string, 'null']}, test_error: {type: string, description: Why the last test of a new login has failed}, recheck_index: {type: integer, description: 'Log index of the last recheck that such a test has answered, or 0; absent if logins are not tested'}}}}
         channel: {type: string}
         channel_note: {type: string, description: The part of channel that warns about an open channel; may be empty}
         lease_program: {enum: [ephor-node, shell, null], description: 'What this controller has started there to hold addresses; null without a lease channel'}

@@ -87,6 +87,7 @@ FAST_UNITS = \
 	test_link \
 	test_listeners \
 	test_locale \
+	test_fresh_logins \
 	test_login_change \
 	test_loop \
 	test_machine \
@@ -355,6 +356,8 @@ test_linearizable_reads_SOURCES = tests/unit/test_linearizable_reads.c
 test_link_SOURCES = tests/unit/test_link.c
 test_listeners_SOURCES = tests/unit/test_listeners.c
 test_locale_SOURCES = tests/unit/test_locale.c
+test_fresh_logins_SOURCES = tests/leases/test_fresh_logins.c
+test_fresh_logins_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=login_attempt_start,--wrap=outbox_fresh_login
 test_login_change_SOURCES = tests/leases/test_login_change.c tests/leases/test_reload_guards.c
 test_login_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ssh_connect,--wrap=ssh_free,--wrap=link_send \
 	-Wl,--wrap=channel_open,--wrap=channel_send,--wrap=channel_close \

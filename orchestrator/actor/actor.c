@@ -3,6 +3,7 @@
 
 #include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/commands.h"
+#include "orchestrator/actor/fresh_logins.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/login_test.h"
@@ -195,6 +196,8 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
         on_proposed(actor, m->proposed);
     else if (m->body_case == EPHOR__MESSAGE__BODY_LOGIN_TEST)
         login_test_start(actor, EPHOR__ROLE__QUORUM, m->login_test, -1);
+    else if (m->body_case == EPHOR__MESSAGE__BODY_RECHECK_LOGIN)
+        fresh_logins_request(actor, m->recheck_login);
 }
 
 static void on_supervisor_message(void *data, const Ephor__Message *m, int fd)
@@ -276,6 +279,7 @@ static void on_beat(void *data)
     roll_commands_run(actor);
     positions_run(actor);
     login_tests_run(actor);
+    fresh_logins_run(actor);
     if (now_mono_ms() - actor->reported_status_ms >= TELL_STATUS_MS)
         report_status(actor);
     beat_rest_if_idle(actor);
@@ -373,6 +377,7 @@ static void on_stop(void *data)
     remote_checks_close(actor);
     roll_commands_close(actor);
     login_tests_close(actor);
+    fresh_logins_close(actor);
     nodes_close(actor);
     /* programs on this machine get a moment to end, so that they are reaped */
     timer_free(actor->beat);

@@ -32,7 +32,9 @@ struct actor {
     struct grant *grants[GRANT_BUCKETS]; /* hashed by address */
     struct identity *identities;
     struct login_test *login_tests;
-    Ephor__Secret **secrets; /* files that the policy names */
+    struct fresh_login *fresh_logins; /* that are running */
+    int64_t fresh_logins_ms;          /* The next one does not begin before. */
+    Ephor__Secret **secrets;          /* files that the policy names */
     size_t secret_count;
     struct provider_run *provider_runs;
     struct provider_account *provider_accounts;

@@ -35,7 +35,8 @@ static bool is_idle(const struct actor *actor)
 {
     int64_t until_ms = now_mono_ms() + BEAT_REST_MS;
     if (actor->is_stopping || actor->provider_runs != NULL || actor->login_tests != NULL ||
-        actor->roll_commands != NULL || actor->strays != NULL || actor->reader_count > 0)
+        actor->fresh_logins != NULL || actor->roll_commands != NULL || actor->strays != NULL ||
+        actor->reader_count > 0)
         return false;
     for (const struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         if (!is_node_idle(node, until_ms))

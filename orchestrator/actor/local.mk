@@ -13,6 +13,12 @@ libactor_a_SOURCES = \
 	orchestrator/actor/fence_devices.h \
 	orchestrator/actor/identity.c \
 	orchestrator/actor/identity.h \
+	orchestrator/actor/fresh_logins.c \
+	orchestrator/actor/fresh_logins.h \
+	orchestrator/actor/login_attempt.c \
+	orchestrator/actor/login_attempt.h \
+	orchestrator/actor/login_pace.c \
+	orchestrator/actor/login_pace.h \
 	orchestrator/actor/login_test.c \
 	orchestrator/actor/login_test.h \
 	orchestrator/actor/program_result.c \

@@ -1,11 +1,10 @@
 #include "orchestrator/actor/login_test.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/login_attempt.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
-#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_logins.h"
@@ -20,21 +19,16 @@ enum {
     PARALLEL_MAX = 8, /* handshakes take processor time from leases */
     BEGIN_MS = 2000,  /* later attempts would not have the time to fail */
     END_MS = LOGIN_TEST_MS - 500,
-    CAUSE_SIZE = 320,
     NAMED_MAX = 8, /* nodes in a refusal */
 };
-
-enum outcome { OUTCOME_OPEN, OUTCOME_FAILED, OUTCOME_UNREADY, OUTCOME_READY };
 
 struct attempt {
     struct login_test *test;
     const Ephor__Node *node; /* NULL: this slot is free */
     const Ephor__Vip *vip;   /* one that the node may have to hold; NULL: none */
     bool is_old;             /* the new login cannot hold it, so the active one is tried too */
-    struct ssh *ssh;
-    struct channel *channel;
-    enum outcome outcome;
-    char cause[CAUSE_SIZE];
+    struct login_attempt login;
+    char cause[LOGIN_CAUSE_SIZE]; /* of the new login */
 };
 
 struct login_test {
@@ -51,99 +45,11 @@ struct login_test {
     size_t queue_count, begun;
     struct attempt attempts[PARALLEL_MAX];
     size_t failures;
-    char cause[NAME_SIZE + CAUSE_SIZE + 80];  /* of the first failure */
-    char others[NAMED_MAX * (NAME_SIZE + 2)]; /* the names of further nodes */
+    char cause[NAME_SIZE + LOGIN_CAUSE_SIZE + 80]; /* of the first failure */
+    char others[NAMED_MAX * (NAME_SIZE + 2)];      /* the names of further nodes */
 };
 
 /* ---------------------------------------------------------------- one login */
-
-static void conclude(struct attempt *attempt, enum outcome outcome, const char *cause)
-{
-    if (attempt->outcome != OUTCOME_OPEN)
-        return;
-    attempt->outcome = outcome;
-    if (!attempt->is_old && cause != NULL)
-        mask_sanitize(attempt->cause, sizeof(attempt->cause), cause, strlen(cause));
-}
-
-static void on_line(void *data, const char *line)
-{
-    struct attempt *attempt = data;
-    char cause[CAUSE_SIZE];
-    if (strcmp(line, "ready") == 0) {
-        conclude(attempt, OUTCOME_READY, NULL);
-    } else if (text_starts_with(line, "unready ")) {
-        conclude(attempt, OUTCOME_UNREADY, line + strlen("unready "));
-    } else if (attempt->outcome == OUTCOME_OPEN && !attempt->is_old && line[0] != '\0') {
-        /* If the program does not start, the last line is the best explanation. */
-        text_format(cause, sizeof(cause), "%.200s%s", line,
-                    channel_is_from_sudo(line) ? "; " CHANNEL_SUDO_ADVICE : "");
-        mask_sanitize(attempt->cause, sizeof(attempt->cause), cause, strlen(cause));
-    }
-}
-
-static void on_end(void *data, const char *text)
-{
-    struct attempt *attempt = data;
-    attempt->channel = NULL;
-    conclude(attempt, OUTCOME_FAILED, attempt->cause[0] == '\0' ? text : NULL);
-}
-
-/* The readiness program changes nothing, and a gate permits it. */
-static void on_ready(void *data)
-{
-    static const struct channel_ops ops = {on_line, on_end};
-    struct attempt *attempt = data;
-    char line[CHANNEL_LINE_MAX];
-    attempt->channel = channel_open(attempt->test->actor->loop, attempt->ssh, CHANNEL_READY,
-                                    channel_ready_program, &ops, attempt);
-    if (attempt->channel == NULL) {
-        conclude(attempt, OUTCOME_FAILED, "out of memory");
-        return;
-    }
-    if (attempt->vip != NULL) {
-        struct lease_name name = lease_name_of(attempt->vip->address, attempt->vip->interface);
-        text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
-        channel_send(attempt->channel, line);
-    }
-    channel_send(attempt->channel, "end");
-}
-
-static void on_close(void *data, int err, const char *text)
-{
-    (void)err;
-    conclude(data, OUTCOME_FAILED, text);
-}
-
-static void disconnect(struct attempt *attempt)
-{
-    channel_close(attempt->channel);
-    ssh_free(attempt->ssh);
-    attempt->channel = NULL;
-    attempt->ssh = NULL;
-}
-
-static void connect_to(struct attempt *attempt, const Ephor__Node *node,
-                       const struct identity *identities)
-{
-    static const struct ssh_ops ops = {on_ready, on_close};
-    const struct identity *identity = identity_find(identities, node->name);
-    struct ssh_params params = {.host = node->address,
-                                .port = (uint16_t)node->port,
-                                .user = node->user,
-                                .host_key = node->host_key,
-                                .timeout_ms = node->connect_timeout_ms,
-                                .uses_sudo = node->sudo};
-    attempt->outcome = OUTCOME_OPEN;
-    if (identity == NULL) {
-        conclude(attempt, OUTCOME_FAILED, "the file that ssh.key names is missing or empty");
-        return;
-    }
-    identity_fill(identity, &params);
-    attempt->ssh = ssh_connect(attempt->test->actor->loop, &params, &ops, attempt);
-    if (attempt->ssh == NULL)
-        conclude(attempt, OUTCOME_FAILED, "out of memory");
-}
 
 /* The node of the active policy; NULL: it has no working session. */
 static const Ephor__Node *find_working(const struct actor *actor, const char *name)
@@ -170,14 +76,16 @@ static void judge(struct attempt *attempt)
 {
     struct actor *actor = attempt->test->actor;
     const Ephor__Node *old = find_working(actor, attempt->node->name);
-    disconnect(attempt);
-    if (attempt->outcome == OUTCOME_UNREADY && !attempt->is_old && old != NULL &&
+    login_attempt_close(&attempt->login);
+    if (!attempt->is_old)
+        text_copy(attempt->cause, sizeof(attempt->cause), attempt->login.cause);
+    if (attempt->login.outcome == LOGIN_UNREADY && !attempt->is_old && old != NULL &&
         old->transport == EPHOR__TRANSPORT__SSH) {
         attempt->is_old = true;
-        connect_to(attempt, old, actor->identities);
+        login_attempt_start(&attempt->login, actor->loop, old, attempt->vip, actor->identities);
         return;
     }
-    if (attempt->outcome != (attempt->is_old ? OUTCOME_UNREADY : OUTCOME_READY) && old != NULL)
+    if (attempt->login.outcome != (attempt->is_old ? LOGIN_UNREADY : LOGIN_READY) && old != NULL)
         note_failure(attempt->test, attempt);
     attempt->node = NULL;
 }
@@ -269,15 +177,15 @@ static bool advance(struct login_test *test)
     bool is_running = false;
     for (struct attempt *a = test->attempts; a < test->attempts + PARALLEL_MAX; a++) {
         if (a->node != NULL && elapsed_ms >= END_MS)
-            conclude(a, OUTCOME_FAILED, "no answer in time");
-        if (a->node != NULL && a->outcome != OUTCOME_OPEN)
+            login_attempt_expire(&a->login);
+        if (a->node != NULL && a->login.outcome != LOGIN_OPEN)
             judge(a);
         if (a->node == NULL && test->begun < test->queue_count && test->failures == 0 &&
             (elapsed_ms < BEGIN_MS || test->begun < PARALLEL_MAX)) {
             uint32_t i = test->queue[test->begun++];
             *a = (struct attempt){
                 .test = test, .node = test->policy->nodes[i], .vip = test->vips[i]};
-            connect_to(a, a->node, identities_of(test));
+            login_attempt_start(&a->login, test->actor->loop, a->node, a->vip, identities_of(test));
         }
         is_running |= a->node != NULL;
     }
@@ -312,7 +220,7 @@ static void answer(const struct login_test *test)
 static void free_test(struct login_test *test)
 {
     for (size_t i = 0; i < PARALLEL_MAX; i++)
-        disconnect(&test->attempts[i]);
+        login_attempt_close(&test->attempts[i].login);
     ephor__policy__free_unpacked(test->policy, NULL);
     identities_free(test->identities);
     free(test->vips);

@@ -7,6 +7,7 @@
 
 #include "actions/channel.h"
 #include "orchestrator/actor/identity.h"
+#include "orchestrator/actor/login_pace.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/proto/ephor.pb-c.h"
@@ -62,6 +63,16 @@ struct node_repairs {         /* See node_repairs.c. */
     int64_t wall_ms;
     uint32_t unlogged, unreported; /* So many still have to reach the system log and the journal. */
     int64_t paid_ms;               /* The lines so far have used up the rate until then. */
+};
+
+struct node_fresh { /* See fresh_logins.h. */
+    struct login_pace pace;
+    uint64_t spread;
+    uint64_t asked_index, answered_index; /* of rechecks in the log */
+    int64_t session_ms;                   /* since_ms of the newest session that was noted */
+    int64_t reported_ms;
+    bool is_running;
+    char error[TEXT_SIZE + 40]; /* of the last test; "": It has succeeded. */
 };
 
 enum node_phase {
@@ -135,6 +146,7 @@ struct actor_node {
     bool awaits_heir;        /* a line that releases waits until the next holder is prepared */
     struct short_leases short_leases;
     struct node_promises promises;
+    struct node_fresh fresh;
     struct node_ports { /* See lease_ports.h. */
         struct vip_ports *list;
         size_t count;

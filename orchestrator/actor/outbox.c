@@ -115,13 +115,17 @@ static void free_report(struct actor *actor, struct report *report)
     free(report);
 }
 
+static const char *node_of(const Ephor__Fact *fact)
+{
+    return fact->body_case == EPHOR__FACT__BODY_REACH ? fact->reach->node : fact->fresh_login->node;
+}
+
 /* What was said of this node before and is not in the log yet must not come after the new. */
-static void drop_reach(struct actor *actor, const char *node)
+static void drop_reports(struct actor *actor, Ephor__Fact__BodyCase kind, const char *node)
 {
     for (struct report **at = &actor->reports; *at != NULL;) {
         struct report *report = *at;
-        if (report->fact->body_case != EPHOR__FACT__BODY_REACH ||
-            strcmp(report->fact->reach->node, node) != 0) {
+        if (report->fact->body_case != kind || strcmp(node_of(report->fact), node) != 0) {
             at = &report->next;
             continue;
         }
@@ -137,13 +141,14 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text)
     reach.guard = node->guard;
     reach.frozen = node->frozen;
     reach.leaving = node->is_leaving;
+    reach.fresh_login_fails = node->fresh.error[0] != '\0';
     reach.boot = node->boot;
     reach.reachable = reachable;
     reach.short_leases_expired = !reachable && node->short_leases.expired_ms > 0;
     reach.promising = reachable ? node_promising(node) : EPHOR__PROMISING__PROMISING_UNTOLD;
     reach.keeping = reachable ? EPHOR__KEEPING__KEEPING_UNTOLD : node->promises.keeping;
     reach.text = (char *)(uintptr_t)text;
-    drop_reach(node->actor, node->name);
+    drop_reports(node->actor, EPHOR__FACT__BODY_REACH, node->name);
     add_report(node->actor, FACT_OF(REACH, reach, &reach));
 }
 
@@ -184,6 +189,13 @@ void outbox_positions(struct actor *actor, Ephor__Positions *positions)
         }
     }
     add_report(actor, FACT_OF(POSITIONS, positions, positions));
+}
+
+/* A newer result replaces one that is not in the log yet. */
+void outbox_fresh_login(struct actor *actor, Ephor__FreshLogin *result)
+{
+    drop_reports(actor, EPHOR__FACT__BODY_FRESH_LOGIN, result->node);
+    add_report(actor, FACT_OF(FRESH_LOGIN, fresh_login, result));
 }
 
 bool outbox_has_ready(const struct actor *actor, const char *node)

@@ -29,6 +29,7 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text);
 void outbox_ready(struct actor *actor, Ephor__Readiness *ready);
 void outbox_repair(struct actor *actor, Ephor__Repair *repair);
 size_t outbox_count_repairs(const struct actor *actor, const char *node);
+void outbox_fresh_login(struct actor *actor, Ephor__FreshLogin *result);
 void outbox_roll(struct actor *actor, Ephor__RollReport *report);
 void outbox_positions(struct actor *actor, Ephor__Positions *positions);
 bool outbox_has_ready(const struct actor *actor, const char *node); /* not in the log yet */

@@ -95,6 +95,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config/policy_text.c orchestrator/ctl/config/policy_text.h \
 	orchestrator/ctl/drill/drill.c orchestrator/ctl/drill/drill.h \
 	orchestrator/ctl/drill/drill_client.c \
+	orchestrator/ctl/drill/drill_logins.c \
 	orchestrator/ctl/drill/drill_obstacles.c \
 	orchestrator/ctl/drill/drill_probe.c \
 	orchestrator/ctl/drill/drill_result.c \

@@ -198,6 +198,8 @@ static void stamp_seat(Ephor__Fact *fact, uint32_t seat)
         fact->calm->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_REACH)
         fact->reach->controller = seat;
+    else if (fact->body_case == EPHOR__FACT__BODY_FRESH_LOGIN)
+        fact->fresh_login->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_READY)
         fact->ready->controller = seat;
     else if (fact->body_case == EPHOR__FACT__BODY_POSITIONS)

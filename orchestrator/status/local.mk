@@ -39,6 +39,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/failed_actions.c orchestrator/status/view/failed_actions.h \
 	orchestrator/status/view/findings.c orchestrator/status/view/findings.h \
 	orchestrator/status/view/headline.c \
+	orchestrator/status/view/login_problems.c \
 	orchestrator/status/view/own_problems.c \
 	orchestrator/status/view/problem_handling.c \
 	orchestrator/status/view/problem_causes.c \

@@ -78,8 +78,9 @@ static bool may_propose(Ephor__Role role, Ephor__Caller *caller, Ephor__Fact *fa
 #define CHECKER           \
     EPHOR__ROLE__CHECKER, \
         "checker_state failed_checks hosts_returned link_probed relayed_results", "opinions"
-#define ACTOR \
-    EPHOR__ROLE__ACTOR, "lead_heard login_result", "outcome reach ready positions roll_report"
+#define ACTOR                                      \
+    EPHOR__ROLE__ACTOR, "lead_heard login_result", \
+        "outcome reach ready positions roll_report fresh_login"
 #define STATUS(messages, facts) \
     EPHOR__ROLE__STATUS, "read forecasts " messages, "notification source_change " facts
 #define OF_OPERATORS "logout request announce accept_absence silence_request"

@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/compressed.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/status.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/token.h"
@@ -62,6 +63,23 @@ void stage_apply(struct stage *s, Ephor__Fact *fact)
     m.feed_fact = &feed;
     link_send(s->quorum, &m, -1);
     free(bytes);
+}
+
+/* After a recheck of a node or member, the new logins of all controllers work. */
+static void test_logins(struct stage *s)
+{
+    const struct recheck *recheck = &s->machine.recheck;
+    if (recheck->index != s->index || recheck->count > 0)
+        return;
+    int32_t node = recheck_login_node(s->machine.core, &recheck->object);
+    Ephor__FreshLogin result = EPHOR__FRESH_LOGIN__INIT;
+    result.asked_index = recheck->index;
+    for (uint32_t seat = 1; node != NONE && seat <= CONTROLLERS_MAX; seat++) {
+        result.controller = seat;
+        result.node = core_node(s->machine.core, node)->name;
+        if (core_node(s->machine.core, node)->reach_by[seat - 1] == REACH_UP)
+            stage_apply(s, FACT_OF(FRESH_LOGIN, fresh_login, &result));
+    }
 }
 
 struct owed {
@@ -165,6 +183,7 @@ static void on_quorum_message(void *data, const Ephor__Message *m, int fd)
     }
     stage_apply(s, m->propose->fact);
     send_proposed(s, m->propose->sequence, ERR_OK);
+    test_logins(s);
     stage_work(s);
 }
 

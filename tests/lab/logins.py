@@ -144,6 +144,8 @@ def setup_works_for_a_user_with_sudo(lab: Lab) -> None:
         lab.lab("on", node, "sh", "-c", "mkdir -p /run/ephor && cd /run/ephor && echo 900 >epoch && : >ctl.sock")
     wanted = (*SERVICE, "--user", "admin", "--yes")
     claim("admin ALL = (root) NOPASSWD" in set_up(lab, c1, 1, *wanted), "the remedy is missing")
+    gate.write(lab, 1, "sudoers", "Defaults !fqdn, requiretty\nadmin ALL = (root) NOPASSWD: ALL\n", 0o440)
+    claim("Defaults:admin !requiretty" in set_up(lab, c1, 1, *wanted), "the remedy for requiretty is missing")
     claim("the user 'a b'" in set_up(lab, c1, 2, "--node", "n1=a b@10.77.0.11"), "an invalid user")
     for node in (1, 2):
         allow_sudo(lab, node)

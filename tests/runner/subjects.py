@@ -41,6 +41,8 @@ SUBJECTS = {
                       "quorum/fast_timing quorum/orderly_stop sys/ssh/",
                       "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping "
                       "lab/translated"),
+    "logins": Subject("actor/*login machine/login_ status/view/login_ ctl/drill/drill_logins sys/ssh/",
+                      "lab/fresh_logins"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
     "pair": Subject("consensus/lineage core/rules/data_ core/rules/parting machine/histories "

@@ -36,6 +36,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/node_orders.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
+	orchestrator/actor/login_attempt.c \
 	orchestrator/actor/providers/provider_call.c orchestrator/actor/providers/provider_reply.c orchestrator/actor/providers/provider_validation.c \
 	orchestrator/actor/providers/providers.c \
 	orchestrator/actor/member_warnings.c orchestrator/actor/node_repairs.c \

@@ -4,6 +4,7 @@
  * anew, is it broken. */
 #include "actions/channel.h"
 
+#include "orchestrator/actor/fresh_logins.h"
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
@@ -292,6 +293,28 @@ bool ssh_was_unanswered(const struct ssh *ssh)
 {
     (void)ssh;
     return false;
+}
+
+const struct ssh_host_key *ssh_host_key(const struct ssh *ssh)
+{
+    (void)ssh;
+    return NULL;
+}
+
+/* Fresh logins need the readiness program, which is not simulated, and no decision uses them. */
+void fresh_logins_request(struct actor *actor, const Ephor__RecheckLogin *request)
+{
+    (void)actor, (void)request;
+}
+
+void fresh_logins_run(struct actor *actor)
+{
+    (void)actor;
+}
+
+void fresh_logins_close(struct actor *actor)
+{
+    (void)actor;
 }
 
 bool ssh_is_dialing(const struct ssh *ssh)

@@ -1,5 +1,6 @@
 /* What views make of trouble that the state does not tell: no quorum, an address on two nodes,
  * certificates that end. */
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/results.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
@@ -453,6 +454,22 @@ TEST(a_controller_that_waits_to_join_was_not_removed)
     feed_close(&play.feed);
 }
 
+TEST(a_controller_that_does_not_join_is_shown_after_a_while)
+{
+    struct play play;
+    play_open_well(&play);
+    play_certificates(&play, 999L * DAY_S, 0, "", "");
+    Ephor__FeedState *state = play.feed.state;
+    play.feed.state = NULL;
+    state->members->members[1]->kind = EPHOR__MEMBER_KIND__LEARNER;
+    play_message(&play, EPHOR__MESSAGE__BODY_FEED_STATE, &state->base);
+    ephor__feed_state__free_unpacked(state, NULL);
+    ck_assert(!page_says(&play, "/", "it has not joined yet"));
+    play.feed.unjoined_ms -= 60000;
+    ck_assert(page_says(&play, "/", "it has not joined yet"));
+    feed_close(&play.feed);
+}
+
 TEST(without_a_leader_a_fresh_result_ends_an_old_problem)
 {
     enum { STANDBY = 1 };
@@ -466,5 +483,53 @@ TEST(without_a_leader_a_fresh_result_ends_an_old_problem)
                       json_array_size(json_object_get(before, "problems")));
     json_decref(before);
     json_decref(after);
+    feed_close(&play.feed);
+}
+
+static void play_login(struct play *play, uint32_t seat, uint32_t weight)
+{
+    char node[] = "n2", error[] = "check PermitRootLogin";
+    Ephor__FreshLogin result = EPHOR__FRESH_LOGIN__INIT;
+    result.controller = seat;
+    result.node = node;
+    result.weight = weight;
+    if (weight > 0)
+        result.error = error;
+    play_fact(play, FACT_OF(FRESH_LOGIN, fresh_login, &result));
+}
+
+TEST(a_confirmed_failure_of_new_logins_lasts_until_one_works, .rows = 2)
+{
+    const char *text = "a new SSH login from c1 and c2 fails: check PermitRootLogin";
+    struct play play;
+    struct machine *machine = &play.feed.machine, copy;
+    Ephor__Reach reach = EPHOR__REACH__INIT;
+    struct errbuf e;
+    size_t size;
+    play_open_well(&play);
+    play_board(&play);
+    machine->core->rules = RULES_ALONE;
+    play_login(&play, 1, 1);
+    ck_assert(!page_says(&play, "/", "a new SSH login"));
+    play_login(&play, 2, 1);
+    reach.controller = 2;
+    reach.node = core_node(machine->core, 1)->name;
+    reach.reachable = reach.fresh_login_fails = true;
+    play_fact(&play, FACT_OF(REACH, reach, &reach));
+    ck_assert(page_says(&play, "/", text));
+
+    uint8_t *snapshot = machine_snapshot(machine, &size);
+    machine_init(&copy);
+    ck_assert_int_eq(machine_restore(&copy, machine->index, 1, snapshot, size, &e), ERR_OK);
+    ck_assert_uint_eq(copy.logins.count, 2);
+    machine_close(&copy);
+    free(snapshot);
+
+    reach.fresh_login_fails = false; /* The actor has restarted. */
+    if (_i == 0)
+        play_fact(&play, FACT_OF(REACH, reach, &reach));
+    else
+        play_login(&play, 2, 0);
+    ck_assert(!page_says(&play, "/", "a new SSH login"));
     feed_close(&play.feed);
 }

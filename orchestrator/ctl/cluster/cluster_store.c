@@ -38,6 +38,7 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_CENSUS] = "census",
         [EPHOR__FACT__BODY_FREEZE] = "freeze",
         [EPHOR__FACT__BODY_READY] = "ready",
+        [EPHOR__FACT__BODY_FRESH_LOGIN] = "fresh login",
         [EPHOR__FACT__BODY_POSITIONS] = "positions",
         [EPHOR__FACT__BODY_SILENCE_REQUEST] = "attention",
         [EPHOR__FACT__BODY_NOTIFICATION] = "told",

@@ -91,7 +91,7 @@ static int judge(struct drill *d)
     return code;
 }
 
-/* Who was asked may have thought about it for a while. */
+/* The confirmation and the logins may have taken a while. */
 static int judge_again(struct drill *d)
 {
     char home[NAME_SIZE], to[NAME_SIZE];
@@ -360,7 +360,9 @@ static int prepare(struct drill *d, const Ephor__Policy *policy)
         return code;
     client_close(&d->client, nobody, NULL); /* nobody is tried while you think */
     code = ask(d, policy);
-    return code == CTL_OK && !d->ctl->says_yes ? judge_again(d) : code;
+    if (code == CTL_OK)
+        code = drill_test_logins(d, last_entry(d));
+    return code == CTL_OK ? judge_again(d) : code;
 }
 
 int ask_drill(const struct ctl *ctl)

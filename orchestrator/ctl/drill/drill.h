@@ -100,4 +100,10 @@ struct drill {
 
 void drill_report(struct drill *d);
 
+/* ---- drill_logins.c */
+
+/* Has all controllers log in to both nodes again, and prints what fails. `after` is the newest
+ * entry of the journal. */
+int drill_test_logins(const struct drill *d, int64_t after);
+
 #endif

@@ -248,16 +248,18 @@ static bool offer_key(const struct ctl *ctl, const struct login *login, const st
 static bool forgo_sudo(const struct attempt *attempt)
 {
     struct login *login = attempt->login;
+    bool needs_tty = channel_sudo_needs_tty(attempt->text);
     if (!login->is_sudo_optional) {
         out_error("%s: %s\nEphor needs root there to change addresses. Add this line to "
-                  "/etc/sudoers.d/ephor on %s:\n  %s ALL = (root) NOPASSWD: ALL\nTo allow less, "
+                  "/etc/sudoers.d/ephor on %s:\n  %s%s %s\nTo allow less, "
                   "see ephor-gate(8)",
-                  login->node, attempt->text, login->node, login->user);
+                  login->node, attempt->text, login->node, needs_tty ? "Defaults:" : "",
+                  login->user, needs_tty ? "!requiretty" : "ALL = (root) NOPASSWD: ALL");
         return false;
     }
-    printf("%s: %s has no sudo without a password, so checks and commands run as this user, and "
+    printf("%s: %s has no sudo without a %s, so checks and commands run as this user, and "
            "the node cannot hold addresses\n",
-           login->node, login->user);
+           login->node, login->user, needs_tty ? "terminal (requiretty)" : "password");
     login->uses_sudo = false;
     return true;
 }

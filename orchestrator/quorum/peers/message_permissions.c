@@ -86,8 +86,8 @@ int message_check_permission(const struct callers *callers, Ephor__Role role,
     else if (role == EPHOR__ROLE__ACTOR)
         may = kind == EPHOR__FACT__BODY_OUTCOME || kind == EPHOR__FACT__BODY_REACH ||
               kind == EPHOR__FACT__BODY_READY || kind == EPHOR__FACT__BODY_POSITIONS ||
-              kind == EPHOR__FACT__BODY_ROLL_REPORT ||
               (kind == EPHOR__FACT__BODY_REPAIR && fact->repair->restored[0] != '\0') ||
+              kind == EPHOR__FACT__BODY_ROLL_REPORT || kind == EPHOR__FACT__BODY_FRESH_LOGIN ||
               m->body_case == EPHOR__MESSAGE__BODY_LEAD_HEARD ||
               m->body_case == EPHOR__MESSAGE__BODY_LOGIN_RESULT;
     return may ? ERR_OK : err_set(e, ERR_DENIED, "it may not send this message");

@@ -320,6 +320,18 @@ static void add_requested(struct verdict_batch *batch, const struct recheck *rec
     }
 }
 
+static void request_login(struct quorum *q, const struct recheck *recheck)
+{
+    Ephor__RecheckLogin request = EPHOR__RECHECK_LOGIN__INIT;
+    int32_t node =
+        recheck->count > 0 ? NONE : recheck_login_node(q->machine.core, &recheck->object);
+    if (node == NONE)
+        return;
+    request.index = recheck->index;
+    request.node = core_node(q->machine.core, node)->name;
+    link_send(q->actor.link, MESSAGE_OF(RECHECK_LOGIN, recheck_login, &request), -1);
+}
+
 /* What the last entry changed of the verdicts, and which checks should run at once. Changes that
  * did not fit into its effects are left out: the checkers then come to the same by their own
  * answers. */
@@ -345,8 +357,10 @@ void peers_send_verdicts(struct quorum *q)
     }
     if (q->effects->has_rechecks)
         outage_list_rechecks(core, add_recheck, &batch);
-    if (q->machine.recheck.index == q->machine.index)
+    if (q->machine.recheck.index == q->machine.index) {
         add_requested(&batch, &q->machine.recheck);
+        request_login(q, &q->machine.recheck);
+    }
     send_verdicts(&batch);
 }
 

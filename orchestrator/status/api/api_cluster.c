@@ -204,6 +204,17 @@ static void write_dropped(struct jsonw *w, const Ephor__DroppedHistories *all)
     jsonw_array_end(w);
 }
 
+static void write_login_test(struct jsonw *w, const struct view *view, int32_t node, uint32_t seat)
+{
+    const Ephor__FreshLogin *result =
+        login_results_find(&view->feed->machine.logins, core_node(view->core, node)->name, seat);
+    if (!login_results_are_expected(view->core, node))
+        return;
+    jsonw_int(w, "recheck_index", result == NULL ? 0 : (int64_t)result->asked_index);
+    if (result != NULL && result->error[0] != '\0')
+        jsonw_text(w, "test_error", result->error);
+}
+
 void api_write_logins(struct jsonw *w, const struct view *view, int32_t node)
 {
     jsonw_array(w, "logins");
@@ -214,6 +225,7 @@ void api_write_logins(struct jsonw *w, const struct view *view, int32_t node)
         jsonw_object(w, NULL);
         jsonw_text(w, "controller", view->core->controllers[seat - 1].name);
         jsonw_text(w, "error", error);
+        write_login_test(w, view, node, seat);
         jsonw_object_end(w);
     }
     jsonw_array_end(w);

@@ -51,6 +51,7 @@ struct finding {
     bool is_summary;       /* It only says that much has failed at once. */
     bool is_of_check;      /* that check is all that is wrong, and it is no outage of its target */
     bool is_notified_once; /* It causes no reminders. */
+    bool has_own_name;     /* This note is about an object, but is acknowledged separately. */
     /* problem_causes.c */
     int32_t cause; /* the finding that it directly results from; NONE */
     enum finding_link link;
@@ -81,6 +82,7 @@ void findings_add_of_observer(struct view *view); /* its links and its results *
 void findings_add_of_cluster(struct view *view);  /* controllers, receivers, pauses */
 void findings_add_of_resolver(struct view *view); /* of all controllers together */
 void findings_add_of_sources(struct view *view);  /* of discovered nodes */
+void findings_add_of_logins(struct view *view);   /* next to open sessions */
 void findings_add_of_objects(struct view *view);  /* services, addresses, nodes, checks */
 
 void findings_link_causes(struct view *view);

@@ -10,8 +10,8 @@
 
 bool finding_can_be_acknowledged(const struct view *view, const struct finding *f)
 {
-    return f->is_view_only ||
-           (object_exists(&f->about) && object_has_problem(view->core, &f->about));
+    return f->is_view_only || (!f->has_own_name && object_exists(&f->about) &&
+                               object_has_problem(view->core, &f->about));
 }
 
 enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
@@ -109,7 +109,7 @@ static const struct silence *find_by_name(const struct view *view, const struct 
 static const struct silence *find_own_ack(const struct view *view, const struct finding *f)
 {
     struct object object = with_check(f);
-    if (object_exists(&object))
+    if (object_exists(&object) && !f->has_own_name)
         return notifications_acknowledged(&view->feed->machine.notifications, &object,
                                           view->now_wall_ms);
     const struct silence *silence = find_by_name(view, f);
@@ -167,7 +167,8 @@ static enum quiet find_own_planned(const struct view *view, const struct finding
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
     struct object object = with_check(f);
-    if (!object_exists(&object)) {
+    if (!object_exists(&object) ||
+        (f->has_own_name && silence_quiet(find_by_name(view, f)) == QUIET_DOWNTIME)) {
         *silence = find_by_name(view, f);
         return silence_quiet(*silence) == QUIET_DOWNTIME ? QUIET_DOWNTIME : QUIET_NOT;
     }

@@ -117,6 +117,14 @@ static void handshake(struct ssh *ssh)
     ssh->phase = SSH_AUTHENTICATING;
 }
 
+/* sshd first says whether it knows the key, and applies its other rules after the signature.
+ * libssh2 has the same code for a lost connection and for a key that cannot sign. */
+static bool is_refused_after_key(struct ssh *ssh, int rc)
+{
+    return rc == LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED &&
+           text_starts_with(ssh_last_error(ssh), "Invalid signature");
+}
+
 static void authenticate(struct ssh *ssh)
 {
     struct errbuf e;
@@ -127,6 +135,12 @@ static void authenticate(struct ssh *ssh)
     if (rc != 0) {
         if (ssh_key_check(ssh->key, &e) != ERR_OK)
             err_wrap(&e, "user %s cannot log in", ssh->user);
+        else if (is_refused_after_key(ssh, rc))
+            err_set(
+                &e, ERR_DENIED,
+                "user %s cannot log in although its key is authorized: check %s in its sshd_config",
+                ssh->user,
+                strcmp(ssh->user, "root") == 0 ? "PermitRootLogin" : "AuthenticationMethods");
         else
             err_set(&e, ERR_DENIED, /* the advice first: what is too long is cut at the end */
                     "user %s cannot log in (is the key in its authorized_keys?): %s", ssh->user,
