@@ -49,7 +49,7 @@ struct whole_holder {
     bool is_hung_up;         /* It knows that its channel has ended. */
     bool must_recheck;       /* The files have changed. */
     const char *line, *hold; /* the line that it carries out, and the newest "hold"; "": none */
-    bool had[WHOLE_VIPS];    /* The node answered for it when the lock was taken. */
+    bool had[WHOLE_VIPS];    /* Its lease lasted when the lock was taken. */
     char *answer;
     size_t answer_size;
 };
@@ -81,11 +81,12 @@ static bool wants(const char *line, int32_t vip)
            names(line, '+', vip);
 }
 
-/* VERB SEQ EPOCH BOOT ... Promises extend in the epoch of the newest line, and acquire nothing. */
+/* VERB SEQ EPOCH BOOT ... Promises and repairs have the epoch of the newest line, and acquire
+ * nothing. */
 static void check_set(struct whole_holder *h, int32_t vip)
 {
     bool is_promised = h->line[0] == '\0' && strstr(h->hold, " *") != NULL;
-    char boot[BOOT_SIZE] = "", *rest = strchr(is_promised ? h->hold : h->line, ' ');
+    char boot[BOOT_SIZE] = "", *rest = strchr(h->line[0] == '\0' ? h->hold : h->line, ' ');
     uint64_t epoch = 0;
     h->node->whole->totals->promised += is_promised;
     if (rest != NULL) {
@@ -121,6 +122,7 @@ static void show_address(struct whole_holder *h, int32_t vip)
         address->dated_cs = dated_cs_of(h, vip);
         whole_node_answer_until(node, vip, ends_us);
         check_set(h, vip);
+        address->deleted_ms = 0;
     }
 }
 
@@ -216,7 +218,8 @@ static void take_lock(struct whole_holder *h)
 {
     h->node->locker = h;
     for (int32_t v = 0; v < h->node->whole->profile.vips; v++) {
-        h->had[v] = kernel_answers(&h->node->kernel, v + 1);
+        h->had[v] = kernel_answers(&h->node->kernel, v + 1) ||
+                    h->node->kernel.now_ms < h->node->addresses[v].deleted_ms;
         h->node->kernel.addresses[v + 1].is_foreign = h->node->addresses[v].is_foreign;
     }
 }
@@ -438,6 +441,17 @@ void whole_holder_notice_change(struct whole_node *node)
         return;
     h->must_recheck = true;
     wake(h);
+}
+
+void whole_holder_notice_deletion(struct whole_node *node)
+{
+    for (size_t i = 0; i < sizeof(node->holders) / sizeof(node->holders[0]); i++) {
+        struct whole_holder *h = node->holders[i];
+        if (h == NULL || h->is_ended)
+            continue;
+        holder_note_address_event(&h->holder, node->kernel.now_ms);
+        wake(h);
+    }
 }
 
 /* Within a line this is left to is_interrupted. */

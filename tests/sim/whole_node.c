@@ -185,8 +185,11 @@ static void stop_answering(struct whole_node *node, int32_t vip, const char *why
 
 void whole_node_drop(struct whole_node *node, int32_t vip, const char *why)
 {
-    if (kernel_answers(whole_kernel_of(node), vip + 1))
+    if (kernel_answers(whole_kernel_of(node), vip + 1)) {
+        node->addresses[vip].deleted_ms = kernel_answers_until_ms(&node->kernel, vip + 1);
         node->kernel.addresses[vip + 1].life_ms = 0;
+        whole_holder_notice_deletion(node);
+    }
     stop_answering(node, vip, why);
 }
 
