@@ -1,7 +1,7 @@
 /* The addresses of the node, through rtnetlink. They get the same marks as from lease.sh. */
 #include "actions/node/system.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_leases.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -66,12 +66,18 @@ static bool kernel_has_metrics(void)
     return uname(&kernel) == 0 && strverscmp(kernel.release, "4.18") >= 0;
 }
 
+static uint32_t lifetime_s(const struct nlattr **attributes)
+{
+    const struct nlattr *times = attributes[IFA_CACHEINFO];
+    return times == NULL ? forever
+                         : ((const struct ifa_cacheinfo *)mnl_attr_get_payload(times))->ifa_valid;
+}
+
 /* IPv6 has no labels: there the mark is a /128 with a lifetime and without duplicate detection. */
 static bool has_mark(const struct ifaddrmsg *header, const struct nlattr **attributes,
                      const char *device)
 {
     char label[IFNAMSIZ];
-    const struct nlattr *times = attributes[IFA_CACHEINFO];
     const struct nlattr *metric = attributes[IFA_RT_PRIORITY];
     if (header->ifa_prefixlen == 32 && metric != NULL && mnl_attr_get_u32(metric) == MARK_METRIC)
         return true;
@@ -79,8 +85,7 @@ static bool has_mark(const struct ifaddrmsg *header, const struct nlattr **attri
         return attributes[IFA_LABEL] != NULL && write_label(label, device) &&
                strcmp(mnl_attr_get_str(attributes[IFA_LABEL]), label) == 0;
     return header->ifa_prefixlen == 128 && (header->ifa_flags & IFA_F_NODAD) != 0 &&
-           times != NULL &&
-           ((const struct ifa_cacheinfo *)mnl_attr_get_payload(times))->ifa_valid != forever;
+           lifetime_s(attributes) != forever;
 }
 
 struct listing {
@@ -119,6 +124,11 @@ static int on_address(const struct nlmsghdr *message, void *data)
     holder_note_address(&system->holder, &address, is_marked);
     if (!is_marked)
         note_own_address(listing, header, address.device);
+    struct lease *kept = is_marked && lifetime_s(attributes) > INT32_MAX
+                             ? holder_find(&system->holder, &address)
+                             : NULL;
+    if (kept != NULL)
+        kept->is_permanent = true;
     return MNL_CB_OK;
 }
 

@@ -80,12 +80,14 @@ static enum guard_space space_of(const struct nft_key *key)
     return key->size == 4 ? SPACE_V4 : key->size == 16 ? SPACE_V6 : SPACE_LINK_LOCAL;
 }
 
-/* An address without a guard is known only while it is away: nothing else would let it pass in a
- * VRF. Returns whether a request was added. */
+/* A bare address is never known, and a kept one only while it is away: nothing else would let it
+ * pass in a VRF. Returns whether a request was added. */
 static bool follow_lease(struct system *system, struct lease *lease, bool is_first)
 {
-    bool is_known = lease->address_change == ADDRESS_DELETE || lease->kind == LEASE_GUARDED;
-    if (is_known ? lease->is_known : !lease->acquires)
+    bool is_known = lease->address_change == ADDRESS_DELETE
+                        ? lease->is_permanent || lease->held_kind == LEASE_GUARDED
+                        : lease->kind == LEASE_GUARDED;
+    if (is_known ? lease->is_known : !lease->acquires || lease->address_change == ADDRESS_DELETE)
         return false;
     struct nft_key key = guard_key_of(system, &lease->address);
     const struct nft_set *set = &guard_sets[space_of(&key)][KNOWN];

@@ -124,6 +124,7 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     bool is_shared;    /* The token lets it pass. */
     bool was_reported; /* The newest "held" has named it. */
     bool is_forgotten; /* The guard does not block it, although it is foreign. */
+    bool is_permanent; /* It was listed with the lifetime of a kept address. */
     bool is_known;     /* It is in the set "known". */
     bool is_movable;   /* This session has added it, or has seen it in its place. */
     enum place place;

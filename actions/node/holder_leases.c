@@ -128,7 +128,7 @@ void holder_remove_unused(struct holder *holder)
 enum holder_need holder_list_addresses(struct holder *holder, holder_stage *then)
 {
     FOR_EACH_LEASE (holder, lease) {
-        lease->is_here = lease->is_foreign = false;
+        lease->is_here = lease->is_foreign = lease->is_permanent = false;
         lease->place = PLACE_ALONE;
     }
     return holder_await(holder, NEED_ADDRESSES, then);

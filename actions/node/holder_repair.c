@@ -36,8 +36,9 @@ int64_t holder_next_repair_ms(const struct holder *holder)
 /* NO-RESURRECTION. A kept address has no lease: an operator may have deleted it to move it. */
 bool holder_lease_lasts(const struct holder *holder, const struct lease *lease)
 {
+    int64_t early_ms = lease->kind == LEASE_BARE ? 1000 : 0; /* A lifetime is rounded down. */
     return (lease->kind == LEASE_GUARDED || lease->kind == LEASE_BARE) &&
-           lease->kind == lease->held_kind && lease->valid_until_ms > holder->now_ms;
+           lease->kind == lease->held_kind && lease->valid_until_ms - early_ms > holder->now_ms;
 }
 
 static bool is_soon_after_repair(const struct holder *holder)

@@ -124,7 +124,10 @@ bool watch_note_rules(struct system *system)
 /* The second condition covers a flush right after a change of this session. */
 void watch_check_rules(struct system *system)
 {
-    if (watch_note_rules(system) || (system->holder.has_rules && system->watch.digest == 0))
+    const struct holder *holder = &system->holder;
+    bool needs_rules = holder->has_rules || system->nat.known.size > 0 || holder->ports->count > 0;
+    if ((watch_note_rules(system) && needs_rules) ||
+        (holder->has_rules && system->watch.digest == 0))
         holder_note_damaged_rules(&system->holder);
 }
 

@@ -372,7 +372,9 @@ finish_after_answer() {
     pick out "$released" "$opened"
     shut_guards "$picked"
     [ "$known_line" = $parsed_count ] || { guard_nat "$extended"; known_line=$parsed_count; }
-    guard_nat "$released"
+    kept_items=''
+    for item in $released; do case $item in */??????????) kept_items="$kept_items $item" ;; esac; done # See KEPT_S.
+    guard_nat "$kept_items"
     [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || install_rules
     watch_expiry
     run_queues

@@ -30,7 +30,7 @@
 #         +NAME         =NAME        Bare: the lifetime of the address ends at UNTIL.
 #         +NAME/keep    =NAME/keep   Kept: it stays until a line comes without it.
 #         ^NAME/DATE    ~NAME/DATE   Guarded: nft blocks it from DATE on.
-#       An extension never creates an address. After an acquisition, the address is as the word says, or absent. A
+#       An extension never creates a lease. After an acquisition, the address is as the word says, or absent. A
 #       line acquires a limited number, and the leader asks for the others again. There are three more words:
 #         "?+NAME", "?^NAME/DATE"    Acquire it only after a probe has shown that no other machine answers for it.
 #         "!NAME/DATE"               Open its guard, because the address is about to come.

@@ -67,8 +67,7 @@ compose_known() { # LIST [delete] -> $known_commands
     done
 }
 
-# The list has guarded and deleted addresses. One without a guard is known only while it is
-# away: nothing else would let it pass in a VRF.
+# A bare address is never known, and a kept one only while it is away: nothing else would let it pass in a VRF.
 guard_nat() { # LIST
     [ -n "$nft" ] || return 0
     if [ -n "$1" ] && note_known "$1" && [ -n "$has_own_rules" ]; then

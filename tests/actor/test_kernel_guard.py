@@ -219,10 +219,14 @@ def test_connection_tracking_is_used_only_where_it_is_on(shell):
 
 @also_with_the_shell
 def test_the_address_ends_with_its_lease_although_the_guard_is_gone(shell):
-    p = begin(shell)
-    hold_briefly(p, 9, "~", *BOTH, left=200)
-    settle(p)
-    run("ip addr change 10.9.0.100/32 dev eth0 label eth0:ephor valid_lft 900 preferred_lft 900; nft flush ruleset")
+    def flush_in_time(left):
+        acquire(p, BOTH)
+        date = hold_briefly(p, 9, "~", *BOTH, left=left)
+        settle(p)
+        run("ip addr change 10.9.0.100/32 dev eth0 label eth0:ephor valid_lft 900 preferred_lft 900; nft flush ruleset")
+        return uptime() < date
+    p = Program(shell, "lease.sh")
+    claim(any(map(flush_in_time, (100, 500, 2500))), "each lease has ended before the flush")
     p.close()
     wait_for("it is deleted", lambda: not has("10.9.0.100"))
 
@@ -252,7 +256,7 @@ LEASE_CS = 3000
 
 
 def renew_for(p, wanted, key, seconds):
-    """Repeats one line. Returns the generations of the ruleset, from a moment after the key has appeared."""
+    """Repeats one line. Returns the generations of the ruleset, once the node has adapted to it."""
     def repeat():
         p.send(f"repeat 501 1 {BOOT} 500 {uptime() + LEASE_CS}")
         claim(p.line(("same", "held", "refused")).startswith("same"), "a lease was lost")
@@ -261,6 +265,7 @@ def renew_for(p, wanted, key, seconds):
     p.send(f"hold 500 1 {BOOT} {date} {LEASE_CS + 10} " + " ".join(f"~{word}/{date}" for word in wanted))
     p.holds(500, *wanted)
     wait_for("the key is there", lambda: repeat() and f" {key} " in alive(), HANG_S, 0.2)
+    wait_for("the lifetimes fit this lease", lambda: repeat() and not re.search(r"lft \d{3}", addresses()), HANG_S, 0.2)
     wait_for("all lines are answered", lambda: seen.append(repeat()) or len(seen) > 5 * (2 + seconds),
              10 * seconds + HANG_S, 0.2)
     return set(seen[10:])

@@ -20,7 +20,7 @@ const struct conf_row conf_node_rows[] = {
     CHOICE("nodes.*.guard", ENUM2("auto", false, "none", true), .fallback = "\"auto\"",
            FIELD(Node, unguarded),
            .help = "auto: nft, if installed on the node, blocks each address when its lease "
-                   "expires, to the millisecond. none: nft is not used."),
+                   "expires, to the millisecond. none: leases do not use nft."),
     INT("nodes.*.promise_port", 1024, 65535, .fallback = "7490",
         .help = "UDP port on which ephor-node exchanges promises with other nodes."),
     GROUP("nodes.*.ssh", .like = "ssh", .flags = CONF_NOT_IN_SOURCE,
