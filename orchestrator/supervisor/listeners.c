@@ -118,8 +118,10 @@ static int open_cluster(struct supervisor *s, struct errbuf *e)
     if (fd < 0)
         return err_set(e, ERR_EXISTS,
                        "cannot listen for other controllers on %s port %u, which cluster.json "
-                       "names: %s",
-                       at.address, at.port, strerror(errno));
+                       "names: %s%s",
+                       at.address, at.port, strerror(errno),
+                       errno == EADDRNOTAVAIL ? "; if the address has changed, see operations.md"
+                                              : "");
     add_listener(s, fd, "cluster", false);
     return ERR_OK;
 }

@@ -12,6 +12,7 @@ from typing import Any
 from cluster import Controller
 from lab import Lab, ask, claim, no_lapse, stays, wait_for
 from leading import another_leads
+from pair import pair_of, take_over
 from scenario import NO_PROMISES, scenario
 
 
@@ -82,6 +83,39 @@ def the_founder_is_replaced_without_its_ca_key(lab: Lab) -> None:
     wait_for("c1 votes", lambda: cluster.is_voter("c1"), 30)
     wait_for("c3 is linked to it", lambda: (c3.member("c1") or {}).get("connected"))
     cluster.service_is("n1")
+
+
+def change_address(lab: Lab, controller: Controller) -> None:
+    lab.lab("in", controller.name, "ip", "addr", "del", f"{controller.address}/24", "dev", "eth0")
+    controller.address = f"10.77.0.6{controller.name[1:]}"
+    lab.lab("in", controller.name, "ip", "addr", "add", f"{controller.address}/24", "dev", "eth0")
+
+
+@scenario(tier="slow", controllers=3, seconds=35)
+def controllers_get_new_addresses(lab: Lab) -> None:
+    """That is tried with three controllers, with two, and with one."""
+    cluster: Any = lab.cluster
+    c1, c2, c3 = cluster.all
+    for moved in (c3, c2):
+        change_address(lab, moved)
+        moved.stop()
+        if moved is c2:
+            take_over(c1)
+        cluster.leader().ctl("cluster", "remove", moved.name, "--yes")
+        cluster.add_anew(moved)
+        wait_for(f"{moved.name} votes again", lambda: cluster.is_voter(moved.name))
+        claim(lab.client() == "n1", "the service has not stayed")
+        c1.ctl("cluster", "remove", moved.name, "--yes")
+        moved.stop()
+        wait_for("the others are a pair", lambda: moved is c2 or pair_of(c1))
+    c1.stop()
+    change_address(lab, c1)
+    path = lab.path("cluster", "cluster.json")
+    write(path, read(path).replace("10.77.0.1:", f"{c1.address}:"))
+    c1.start()
+    wait_for("the log has the new address", lambda: c1.address in (c1.member("c1") or {}).get("address", ""))
+    cluster.add_anew(c2)
+    wait_for("c2 votes", lambda: cluster.is_voter("c2"))
 
 
 def run_on(lab: Lab, controller: Controller, *args: str) -> "subprocess.CompletedProcess[str]":
