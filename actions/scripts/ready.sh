@@ -249,15 +249,13 @@ list_networks() { # FAMILY DEV
         case $target in default | */*) say "$target" ;; esac
     done
 }
-known_networks=''
+networks4='' networks6='' # Each has the latest interface, and its networks.
 has_route_back() { # ADDR DEV
     case $1 in fe[89ab]?:* | *[!0-9a-f.:]*) return 0 ;; *:*) family=-6 ;; *) family=-4 ;; esac
-    case $known_networks in
-    *"<$family$2>"*) ;;
-    *) known_networks="$known_networks<$family$2>$(list_networks $family "$2" 2>/dev/null)" ;;
-    esac
-    networks=${known_networks#*"<$family$2>"}
-    networks=${networks%%<*}
+    case $family in -4) listed=$networks4 ;; *) listed=$networks6 ;; esac
+    case $listed in "$2 "*) ;; *) listed="$2 $(list_networks $family "$2" 2>/dev/null)" ;; esac
+    case $family in -4) networks4=$listed ;; *) networks6=$listed ;; esac
+    networks=${listed#* }
     case $networks in *default*) return 0 ;; esac
     for target in $networks; do
         ! covers "$target" "$1" || return 0
@@ -284,13 +282,11 @@ list_sockets() {
 sockets=''
 note_sockets() { # ADDR -> $port of one of them, and $bound
     [ -n "$sockets" ] || sockets=" $(list_sockets 2>/dev/null </dev/null)"
-    port='' rest=$sockets
-    while :; do
-        case $rest in *"=$1 "*) ;; *) return ;; esac
-        port=${rest%%"=$1 "*} rest=${rest#*"=$1 "}
-        port=${port##* }
+    port=''
+    for socket in $sockets; do
+        case $socket in *"=$1") port=${socket%=*} ;; *) continue ;; esac
         [ ${#bound} -lt 190 ] || return 0
-        case "$bound " in *" $port=$1 "*) ;; *) bound="$bound $port=$1" ;; esac
+        case "$bound " in *" $socket "*) ;; *) bound="$bound $socket" ;; esac
     done
 }
 # A socket on the holder proves nothing, because servers such as BIND follow the addresses of their machine.
@@ -310,6 +306,14 @@ warn_of_binding() { # ADDR, after note_sockets
             hint="hint another member binds to $1 port ${word%=*}, which a standby cannot: $remedy"
     done
 }
+# The shell is too slow for thousands of addresses, and a late answer would make the member unready. After the
+# first ones, an address therefore stands for those that differ only in their last number.
+sampled=' ' sample_count=0
+is_sample() { # ADDR DEV
+    [ $sample_count -lt 100 ] || return 1
+    case $sampled in *" ${1%[.:]*}@$2 "*) [ $sample_count -lt 50 ] || return 1 ;; esac
+    sampled="$sampled${1%[.:]*}@$2 " sample_count=$((sample_count + 1))
+}
 say_warnings() { # WORDS
     asked=" $1 " warning='' hint='' bound=''
     set -f
@@ -327,7 +331,11 @@ say_warnings() { # WORDS
 reason='' names='' idle=yes # with nothing to hold or run
 while read -r verb a b; do
     case $verb in
-    address) idle='' names="$names $a@$b"; [ -n "$reason" ] || can_hold "$a" "$b" || reason=$why ;;
+    address)
+        idle=''
+        [ -n "$reason" ] || can_hold "$a" "$b" || reason=$why
+        ! is_sample "$a" "$b" || names="$names $a@$b"
+        ;;
     command)
         case $a in '' | *[!0-9]*) exit 1 ;; esac
         idle=''

@@ -32,6 +32,7 @@
 enum {
     FIRST_MS = 1000, /* what a node that came back has to do at once goes first */
     AGAIN_MS = 60000,
+    EACH_MS = 250,      /* Each address adds this, because a thousand cost the node a second. */
     MENDING_MS = 10000, /* after an inquiry in which something was not ready */
     ANSWER_MS = 20000,  /* for one member; the node gives each of its programs 5 s */
 };
@@ -90,7 +91,9 @@ static void report_findings(struct actor_node *node)
 
 static void end_inquiry(struct actor_node *node)
 {
-    int64_t wait_ms = node->inquiry.is_amiss ? MENDING_MS : AGAIN_MS;
+    int64_t wait_ms = node->inquiry.is_amiss
+                          ? MENDING_MS
+                          : AGAIN_MS + (int64_t)node->inquiry.address_count * EACH_MS;
     channel_close(node->inquiry.channel);
     node->inquiry.channel = NULL;
     verify_end(node->inquiry.verify);

@@ -68,12 +68,13 @@ def a_server_that_binds_to_the_address_is_reported(lab: Any) -> None:
 def a_port_that_only_old_links_pass_is_reported(lab: Any) -> None:
     c1, c2, c3 = lab.cluster.all
     wait_for("c2 is linked to c3", lambda: (c2.member("c3") or {}).get("connected"))
+    known = len(c1.log())
     lab.lab("in", "c3", "nft", "table inet wall { chain in { type filter hook input priority 0; "
             "tcp dport 7473 tcp flags syn ct state new drop; }; }")
     for controller in (c1, c2, c3):
         await_warning(controller, "port of c3", "open TCP port 7473")
     claim(c1.member("c3")["connected"] and "port of c2" not in shown(c1, "status"), shown(c1, "status"))
-    claim("closed during" not in c1.log() and "refused a conn" not in c1.log(), "a probe was noticed")
+    claim("link-refused" not in c1.log()[known:], "a probe was noticed")
     lab.lab("in", "c3", "nft", "delete table inet wall")
     wait_for("the warning ends", lambda: "port of" not in shown(c1, "status"), ROUNDS_S)
     lab.lab("in", "c3", "nft", "table inet wall { chain in { type filter hook input priority 0; "
