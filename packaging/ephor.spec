@@ -39,6 +39,8 @@ BuildRequires:  pkgconfig(zlib)
 Requires:       openssh-clients
 Requires(post): systemd
 Requires(preun): systemd
+Requires(post): %{_sbindir}/update-alternatives
+Requires(preun): %{_sbindir}/update-alternatives
 Recommends:     python3-dns
 Suggests:       %{name}-database-checks
 
@@ -50,6 +52,8 @@ checks, and works over SSH without an agent on the nodes.
 
 %package node
 Summary:        Program that holds the virtual IP addresses of Ephor on a node
+Requires(post): %{_sbindir}/update-alternatives
+Requires(preun): %{_sbindir}/update-alternatives
 
 %description node
 This package is optional on nodes. Controllers start its program over SSH in
@@ -85,9 +89,13 @@ plugins that keep running. ephor-plugins(7) describes both.
 %make_install noinst_PROGRAMS=
 # "make install" uses the folder of Debian's zsh.
 mv %{buildroot}%{_datadir}/zsh/vendor-completions %{buildroot}%{_datadir}/zsh/site-functions
+for package in ephor ephor-node; do
+    install packaging/node_command.sh %{buildroot}%{_libexecdir}/%{name}/$package-command
+done
 
 # As in debian/ephor.postinst: only a running ephord is restarted, and only if the new one can start.
 %post
+%{_libexecdir}/%{name}/ephor-command install %{_libexecdir}/%{name}/ephor-node-portable 10
 systemd-sysusers ephor.conf
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
@@ -105,9 +113,11 @@ exit 0
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now ephor.service ephor-handover.service
 fi
+[ "$1" != 0 ] || %{_libexecdir}/%{name}/ephor-command remove %{_libexecdir}/%{name}/ephor-node-portable
 exit 0
 
 %post node
+%{_libexecdir}/%{name}/ephor-node-command install %{_libexecdir}/%{name}/ephor-node 20
 [ "$1" != 1 ] || systemctl --quiet enable ephor-node-handover.service
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
@@ -119,6 +129,7 @@ exit 0
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now ephor-node-handover.service
 fi
+[ "$1" != 0 ] || %{_libexecdir}/%{name}/ephor-node-command remove %{_libexecdir}/%{name}/ephor-node
 exit 0
 
 %files
@@ -130,6 +141,7 @@ exit 0
 %{_sbindir}/ephord
 %{_libexecdir}/%{name}
 %exclude %{_libexecdir}/%{name}/ephor-node
+%exclude %{_libexecdir}/%{name}/ephor-node-command
 %exclude %{_libexecdir}/%{name}/ephor-node-handover
 %dir %{_prefix}/lib/%{name}
 %dir %{_prefix}/lib/%{name}/checks
@@ -153,6 +165,7 @@ exit 0
 %license LICENSE
 %dir %{_libexecdir}/%{name}
 %{_libexecdir}/%{name}/ephor-node
+%{_libexecdir}/%{name}/ephor-node-command
 %{_libexecdir}/%{name}/ephor-node-handover
 %{_unitdir}/ephor-node-handover.service
 %dir %{_unitdir}/session-.scope.d

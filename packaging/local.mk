@@ -1,5 +1,5 @@
 # The release archive, and what makes packages of it.
-EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/ephor.spec \
+EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/ephor.spec packaging/node_command.sh \
 	debian/changelog debian/clean debian/control debian/copyright debian/rules debian/source/format \
 	debian/ephor.dirs debian/ephor.install debian/ephor.postinst debian/ephor.postrm debian/ephor.prerm \
 	debian/ephor-node.postinst debian/ephor-node.prerm \
@@ -18,7 +18,7 @@ dist-hook:
 	$(srcdir)/packaging/commit.sh stamp >'$(distdir)/packaging/commit'
 
 TESTS += tests/packages/test_version.sh
-FAST_TESTS += tests/releases/test_downgrade.sh tests/releases/test_formats.py
+FAST_TESTS += tests/packages/test_removal.sh tests/releases/test_downgrade.sh tests/releases/test_formats.py
 TESTS += tests/releases/test_interface.py
 
 # The objects of ephor-node for nodes without its package; configure.ac chooses the libraries.

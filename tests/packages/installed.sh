@@ -23,7 +23,8 @@ has_what_documents_name() {
     local docs=/usr/share/doc/ephor file
     # shellcheck disable=SC2046 # no blanks in these names, but patterns
     has_files $({ zcat /usr/share/man/man?/ephor*; cat $docs/*.md; } |
-        grep -oE '/usr/(share/doc|share|lib|libexec)/ephor[a-zA-Z0-9_./*-]*[a-z0-9]' | sort -u) || return
+        grep -oE '/usr/(share/doc|share|lib|libexec)/ephor[a-zA-Z0-9_./*-]*[a-z0-9]' | sort -u |
+        grep -vx /usr/lib/ephor-removed) || return
     ! zgrep -E '(^|[^/])(doc|etc/samples)/' /usr/share/man/man?/ephor* || return
     for file in "$docs"/*.md "$docs"/decisions/*.md; do
         (cd "${file%/*}" && xargs -r ls -d) < <(grep -oP '\]\(\K[^)#:]+(?=[)#])' "$file") || return
@@ -48,6 +49,7 @@ keeps_data() { has_files /etc/ephor/ephor.conf /var/lib/ephor/log.db && has_user
 
 expect "apt installs ephor-node alone" install_package this ephor-node
 expect "it runs" says "ephor-node $version" /usr/libexec/ephor/ephor-node --version
+expect "so does the command" says "ephor-node $version" ephor-node --version
 expect "no library of the daemon comes with it" eval '! ls /usr/lib/*/libuv.so*'
 expect "apt installs ephor" says 'ephorctl setup' install_package this ephor
 expect "no database client comes with it" has_no_database_client
