@@ -11,6 +11,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 readonly root=$1
 wanted=(systemd systemd-sysv systemd-container libpam-systemd dbus openssh-server sudo iproute2 nftables
     iputils-arping haproxy nginx-light postgresql curl ca-certificates monitoring-plugins-basic tzdata
+    ufw firewalld network-manager ifupdown
     python3-apt xz-utils) # Ansible needs these two.
 for package in "${@:2}"; do
     wanted+=("$(dpkg-deb --field "$package" Depends)")
@@ -28,6 +29,10 @@ install -m 755 <(printf '#!/bin/sh\nexit 101\n') "$root/usr/sbin/policy-rc.d"
 run_in "$root" apt-get update -qq
 run_in "$root" DEBIAN_FRONTEND=noninteractive apt-get -y -qq --no-install-recommends satisfy "${wanted[@]}"
 run_in "$root" apt-get clean
+run_in "$root" sh -c 'cd /var/cache && rm -f openssh-server_*.deb && apt-get install -y -qq openssh-server &&
+    apt-get download -qq openssh-server'
+# Single steps start these.
+run_in "$root" systemctl disable ufw firewalld NetworkManager networking
 
 # Each machine gets its own identity, and none of them runs timers that would look for a network.
 rm -rf "$root"/{usr/sbin/policy-rc.d,etc/ssh/ssh_host_*,var/lib/dbus/machine-id,var/lib/apt/lists/*}

@@ -11,6 +11,7 @@ from fleet import Fleet
 from lab import ask, claim, wait_for
 from machines import GATEWAY, NETWORK, Host, Machine, Switch
 from outside import CERTIFICATE, KEY, MAIL_USER, SECRETS, Outside
+from surroundings import ContainerClient, StaleClient, equip
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CONF = "/etc/ephor/ephor.conf"
@@ -95,8 +96,10 @@ class Site:
         self.awaits_upgrade = args.start_with != args.packages
         self.fleet = Fleet(self.machines)
         self.writer = Writer("db", "db", f"{NETWORK}.220", 5432, self)
+        self.web = Client("web", "web", f"{NETWORK}.210", 8080, self)
+        self.stale_clients = [StaleClient(m, 25 + n, self.web.address) for n, m in enumerate(self.machines)]
         self.clients = [*(Client("shop", f"shop{n}", f"{NETWORK}.20{n}", 80, self) for n in (1, 2, 3)),
-                        Client("web", "web", f"{NETWORK}.210", 8080, self), self.writer]
+                        self.web, ContainerClient("web", "web", self.web.address, self), self.writer]
         if self.is_pair:  # Commits hang without the only standby, which must not hide a loss of the address.
             self.clients.append(Reader("db", "db", self.writer.address, 5432, self))
         self.roles = Roles(self.machines, timeline)
@@ -105,6 +108,7 @@ class Site:
 
     def start_servers(self):
         for machine in self.machines:
+            equip(machine, allows_root="sudo" not in self.traits)
             machine.write("/etc/nginx/nginx.conf", NGINX)
             machine.write("/etc/ssl/site.crt", read(CERTIFICATE))
             machine.write("/etc/ssl/site.key", read(KEY), 0o600)
@@ -136,7 +140,7 @@ class Site:
         output = machine.run("sh", "-c", "apt-get install --yes --reinstall /root/ephor.deb 2>&1")
         claim("not restarted" not in output and "did not start" not in output, f"{machine.name}: {output}")
         if "shell" in self.traits and machine is self.machines[0]:  # It holds its addresses with the script.
-            machine.run("rm", "-f", "/usr/libexec/ephor/ephor-node-portable")
+            machine.attempt("chmod", "-x", "/usr/libexec/ephor/ephor-node-portable")
 
     def allow_login(self, device):
         """As the provisioning of a machine would."""

@@ -226,6 +226,14 @@ class Judge:
         chosen = [machine.name for machine in self.present() if is_open(machine)]
         return chosen != ([holder] if holder else []) and f"{holder} holds web, but the probe port is open on {chosen}"
 
+    def check_containers(self):
+        """The kernel goes on translating an open connection after its address has left."""
+        for client in self.site.stale_clients:
+            name, begin = client.machine.name, time.monotonic()
+            is_served = client.is_served(may_connect=self.site.web.holder() == name)
+            if is_served and name not in self.site.web.holders(begin, math.inf):
+                self.violate("ONE-HOLDER", f"the container of {name} still answers at {client.vip}")
+
     def false_problems(self, machine):
         """Without faults, each controller reports the old warning and the true holders, and nothing else."""
         status = self.status([machine])
@@ -266,6 +274,7 @@ class Judge:
         self.check_no_harm()
         self.check_reports()
         self.check_data()
+        self.check_containers()
         self.eventually("ONE-HOLDER", self.wrong_probes)
         self.check_journal()
         self.check_crashes()

@@ -21,6 +21,7 @@ import traceback
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
+import administration  # noqa: E402,F401
 import ansible_role  # noqa: E402
 import steps  # noqa: E402
 import tutorial  # noqa: E402
@@ -31,7 +32,8 @@ from machines import create_network  # noqa: E402
 
 LIMIT_S = 3600
 TIMELINE_LINES = 80
-ENDING = ["final-failover", "repair:final-failover"]
+ENDING = ["final-failover", "repair:final-failover", "purge+"]
+PACKAGED = ("actions", "checks", "debian", "etc", "orchestrator", "packaging")
 GUIDES = {"tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
           "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
 
@@ -44,6 +46,8 @@ def plan_of(args):
     plan = steps.make_plan(chance, args.length)
     if not {"reboot", "reboot+"} & set(plan):
         plan.append("reboot")
+    if not {"firewall", "firewall+"} & set(plan):
+        plan.append("firewall")
     return (traits if args.traits is None else args.traits.split(),
             (plan if args.steps is None else args.steps.split()) + ENDING)
 
@@ -158,7 +162,7 @@ def why_impossible(args):
 
 def packages_are_current(folder):
     packages = glob.glob(f"{folder}/ephor_*.deb")
-    sources = [os.path.join(place, name) for top in ("actions", "checks", "debian", "etc", "orchestrator")
+    sources = [os.path.join(place, name) for top in PACKAGED
                for place, _, names in os.walk(f"{TOP}/{top}") for name in names]
     return packages and os.path.getmtime(packages[0]) > max(map(os.path.getmtime, sources))
 
