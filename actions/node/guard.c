@@ -36,18 +36,6 @@ static enum nft_key_kind kind_of(const struct node_address *address)
     return node_address_is_link_local(address) ? KEY_LINK_LOCAL : address->is_v6 ? KEY_V6 : KEY_V4;
 }
 
-struct nft_key guard_key_of(struct system *system, const struct node_address *address)
-{
-    struct nft_key key = {.size = 0};
-    if (node_address_is_link_local(address)) {
-        uint32_t index = addresses_device_index(system, address->device);
-        memcpy(key.bytes, &index, key.size = sizeof(index));
-    }
-    memcpy(key.bytes + key.size, address->bytes, sizeof(address->bytes));
-    key.size = (uint8_t)(key.size + (address->is_v6 ? 16 : 4));
-    return key;
-}
-
 static struct lease token_of(const struct share *share, bool is_v6)
 {
     return (struct lease){.address = {.is_v6 = is_v6},

@@ -103,7 +103,7 @@ static bool follow_lease(struct system *system, struct lease *lease, bool is_fir
     return true;
 }
 
-void nat_follow_changes(struct system *system)
+bool nat_follow_changes(struct system *system)
 {
     struct holder *holder = &system->holder;
     bool has_requests = false;
@@ -112,9 +112,8 @@ void nat_follow_changes(struct system *system)
             has_requests |= follow_lease(system, lease, !has_requests);
     if (has_requests && nft_commit(&system->filter) != 0)
         system->nat.state = NAT_UNGUARDED;
-    if (system->nat.state == NAT_UNGUARDED && system->nat.known.size > 0 && holder->can_guard &&
-        nat_is_possible())
-        guard_install_rules(system, NEED_GUARD_RULES);
+    return system->nat.state == NAT_UNGUARDED && system->nat.known.size > 0 && holder->can_guard &&
+           nat_is_possible();
 }
 
 /* ---------------------------------------------------------------- rules */

@@ -91,7 +91,8 @@ static void perform(struct system *system, enum holder_need need)
         gate_judge_leases(system);
         break;
     case NEED_ADDRESS_CHANGES:
-        nat_follow_changes(system);
+        if (nat_follow_changes(system))
+            guard_install_rules(system, NEED_GUARD_RULES);
         addresses_change(system);
         break;
     case NEED_GUARD_PROBE:

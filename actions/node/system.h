@@ -120,7 +120,8 @@ void guard_list_open(struct system *system);
 
 /* ---- guard_nat.c */
 void nat_take_over(struct system *system);
-void nat_follow_changes(struct system *system); /* This precedes addresses_change. */
+/* This precedes addresses_change. Returns whether the rules have to be installed again. */
+bool nat_follow_changes(struct system *system);
 
 /* ---- guard_renewal.c. Sets must be static. A renewal that fails needs a transaction. */
 void renewal_open(struct renewal *renewal);

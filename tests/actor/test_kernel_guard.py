@@ -327,7 +327,8 @@ def test_a_flushed_guard_returns_without_a_leader(node):
     acquire(p, BOTH)
     end_cs = uptime() + scripts.LONG_CS
     p.close()
-    for damage in ("flush ruleset", "flush table inet ephor1", "delete table arp ephor1", "delete table inet ephor1-ports"):
+    for damage in ("flush ruleset", "flush table inet ephor1", "delete table arp ephor1",
+                   "delete table inet ephor1-ports"):
         run("nft " + damage)
         wait_for("all is back", lambda: all(re.search(part, run("nft list ruleset")) for part in (
             "ip6 saddr != @alive6", "arp saddr ip != @alive4", r"alive6 {[^}]*fd00::5 timeout", "{ 80 timeout")))
@@ -395,7 +396,8 @@ def test_its_memory_is_protected(node):
     process = f"/proc/{Program(node, 'lease.sh').process.pid}"
     if "libasan" not in run(f"cat {process}/maps"):  # The sanitizer disables locking.
         claim(int(run(f"grep VmLck {process}/status").split()[1]) > 10000, "its memory may be swapped out")
-    lowest = run("echo -1000 2>/dev/null >/proc/$$/oom_score_adj || :; cat /proc/$$/oom_score_adj")  # Containers refuse.
+    # A container refuses the lowest value.
+    lowest = run("echo -1000 2>/dev/null >/proc/$$/oom_score_adj || :; cat /proc/$$/oom_score_adj")
     claim(run(f"cat {process}/oom_score_adj") == lowest, "the OOM killer may choose it")
 
 

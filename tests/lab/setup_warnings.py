@@ -25,13 +25,15 @@ def await_warning(asked: Any, *texts: str) -> None:
 @scenario(tier="slow", settle=False, seconds=40, edits=[(f'"{VIP}"', '"10.78.0.100"')])
 def a_missing_route_back_is_reported(lab: Any) -> None:
     def is_served() -> bool:
-        return "n1" in lab.lab("in", "cli", "curl", "-s", "--noproxy", "*", "-m", "1", "http://10.78.0.100/", check=False)
+        return "n1" in lab.lab("in", "cli", "curl", "-s", "--noproxy", "*", "-m", "1", "http://10.78.0.100/",
+                               check=False)
 
     lab.lab("in", "cli", "ip", "addr", "add", "10.78.0.50/24", "dev", "eth0")
     lab.start()
     await_warning(lab, "setup of n1", "setup of n2", "'ip route add NETWORK dev eth0'")
     claim(not is_served(), "the warning is false")
-    claim(all(m["fit"] and not m["unready_reason"] for m in lab.service()["members"]), "a warning has decided something")
+    claim(all(m["fit"] and not m["unready_reason"] for m in lab.service()["members"]),
+          "a warning has decided something")
     for n in (1, 2):
         lab.lab("on", n, "ip", "route", "add", "10.78.0.0/24", "dev", "eth0")
     wait_for("the client is served", is_served)
@@ -56,7 +58,8 @@ def a_server_that_binds_to_the_address_is_reported(lab: Any) -> None:
     await_warning(lab, f"another member binds to {VIP} port 80", "net.ipv4.ip_nonlocal_bind = 1")
     allow(1)
     lab.lab("on", 2, "/run/node/nginx-ctl", "start", check=False)
-    wait_for("the standby works", lambda: all(m["state"] == "ok" and not m["warning"] for m in lab.service()["members"]))
+    wait_for("the standby works",
+             lambda: all(m["state"] == "ok" and not m["warning"] for m in lab.service()["members"]))
     allow(0)
     ask_again(51, 52)
     await_warning(lab, "setup of n2", "cannot start again")

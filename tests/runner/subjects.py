@@ -50,7 +50,7 @@ SUBJECTS = {
                     "lab/pair* *_pair *_pair_*"),
     "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
                       "lab/policy lab/predictions"),
-    "providers": Subject("actor/providers/ etc/providers/ etc/bgp/ act*ports actions/node/port actions/scripts/routed",
+    "providers": Subject("actor/providers/ etc/providers/ etc/bgp/ act*ports actions/node/port actions/scripts/expiry",
                          "providers_* lab/clouds lab/routed lab/bgp lab/balancer"),
     "readiness": Subject("actor/readiness actor/node_repairs *_warnings *self_test *mesh_probe actions/scripts/ready",
                          "lab/setup_warnings"),

@@ -504,7 +504,6 @@ void findings_add_of_objects(struct view *view)
     find_vips(view);
     find_fences(view);
     find_nodes(view);
-    findings_add_of_logins(view);
     find_unready(view);
     find_unexplained_moves(view);
     find_members(view);

@@ -6,13 +6,6 @@
 
 #include <string.h>
 
-const char *setup_warning_of_member(const struct core *core, int32_t member)
-{
-    const struct member_more *more = core_member_more(core, core_member(core, member));
-    bool is_outdated = core_node_of(core, member)->reach == REACH_DOWN;
-    return is_outdated || (more->is_hint && !view_member_fails(core, member)) ? "" : more->warning;
-}
-
 /* One missing route may affect all services of a node. A hint is part of the member's problem. */
 static void add_of_node(struct view *view, const struct node *node)
 {

@@ -3,10 +3,16 @@
 #ifndef STATUS_VIEW_SETUP_WARNINGS_H
 #define STATUS_VIEW_SETUP_WARNINGS_H
 
-#include "orchestrator/status/view/view.h"
+#include "orchestrator/status/view/findings.h"
 
 /* Both return the flaw with its remedy, or "". */
-const char *setup_warning_of_member(const struct core *core, int32_t member);
+static inline const char *setup_warning_of_member(const struct core *core, int32_t member)
+{
+    const struct member_more *more = core_member_more(core, core_member(core, member));
+    bool is_outdated = core_node_of(core, member)->reach == REACH_DOWN;
+    return is_outdated || (more->is_hint && !view_member_fails(core, member)) ? "" : more->warning;
+}
+
 const char *setup_warning_of_controller(const struct view *view, uint32_t seat,
                                         char text[LINE_SIZE]);
 
