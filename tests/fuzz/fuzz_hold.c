@@ -98,6 +98,11 @@ void node_answers(struct actor_node *node, uint64_t epoch)
     node->phase = world.may_act && epoch <= TERM ? NODE_OPEN : NODE_WARM;
 }
 
+void node_note_repair(struct actor_node *node, const char *text)
+{
+    (void)node, (void)text;
+}
+
 void node_report_up(struct actor_node *unused)
 {
     (void)unused;

@@ -134,10 +134,10 @@ def harden_sshd(op):
     machine, path = op.any_machine(), "/etc/ssh/sshd_config.d/later.conf"
     machine.write(path, "AllowUsers oncall\n")
     op.run(machine, "systemctl", "reload", "ssh")
-    message = op.refused("drill", "web", "--yes")
-    claim(machine.name in message and re.search("log ?in", message), f"the drill does not name the login: {message}")
+    op.ctl("recheck", machine.name)
     expect_warning(op, machine, "log ?in")
     shell(op, machine, f"rm {path}; systemctl reload ssh")
+    op.ctl("recheck", machine.name)
 
 
 @step(1)
@@ -151,17 +151,18 @@ def host_name(op):
 
 @step(1, needs_all_machines=True)
 def full_disk(op):
-    """The disk shrinks, which takes less memory than a file that fills it."""
+    """The disk shrinks first, because the files that fill it take memory."""
     def resize(size):
         op.note(f"{machine.name}: {STATE} has {size} bytes")
         call("mount", "-o", f"remount,size={size}", machine.root + STATE)
     machine = op.important_machine()
     before = shutil.disk_usage(machine.root + STATE)
-    resize(before.used + (4 << 20))
+    resize(before.used + (200 << 20))
+    machine.run("fallocate", "--length", "194M", f"{STATE}/large")
     expect_warning(op, machine, STATE)
     machine.attempt("cp", "/dev/zero", f"{STATE}/filler")
     outlast_leases(op)
-    machine.run("rm", f"{STATE}/filler")
+    machine.run("rm", f"{STATE}/large", f"{STATE}/filler")
     resize(before.total)
 
 
