@@ -382,8 +382,10 @@ enum holder_need holder_read_line(struct holder *holder, char *line, int64_t now
         holder_say(holder, "key %s", holder->promises.key);
     else if (strcmp(verb, "ports") == 0 && holder->ports != NULL)
         holder_read_ports(holder, line);
-    else if (strcmp(verb, "resident") != 0) /* It prepares lease.sh for short leases. */
+    else if (strcmp(verb, "resident") != 0)
         holder_say(holder, "error unknown line");
+    else if (line[0] != '\0') /* Without a word it prepares lease.sh for short leases. */
+        holder->repair.is_paused = strcmp(line, "paused") == 0;
     return NEED_NOTHING;
 }
 

@@ -126,7 +126,7 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     bool is_forgotten; /* The guard does not block it, although it is foreign. */
     bool is_permanent; /* It was listed with the lifetime of a kept address. */
     bool is_known;     /* It is in the set "known". */
-    bool is_movable;   /* This session has added it, or has seen it in its place. */
+    bool is_movable;   /* Its scope shows that no earlier version has added it. */
     enum place place;
     enum lease_kind held_kind; /* This session has set such a lease, until valid_until_ms. */
     uint8_t restorations;      /* It was restored so often in quick succession. */
@@ -203,6 +203,7 @@ struct holder_repair { /* See holder_repair.c. */
     int64_t due_ms;    /* It is 0 while nothing has happened. */
     int64_t restored_ms;
     int64_t lapsed_ms; /* A lease has ended then, and no line has come since; or 0. */
+    bool is_paused;    /* An operator may be moving addresses by hand. */
     bool lacks_rules;  /* Another program has changed the tables. */
     holder_stage *then;
 };

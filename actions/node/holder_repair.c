@@ -49,7 +49,8 @@ static bool is_soon_after_repair(const struct holder *holder)
 bool holder_may_restore_address(const struct holder *holder, const struct lease *lease)
 {
     return !lease->is_here && !lease->is_foreign && holder_lease_lasts(holder, lease) &&
-           holder->frozen[0] == '\0' && lease->restorations < ROUNDS_MAX;
+           holder->frozen[0] == '\0' && !holder->repair.is_paused &&
+           lease->restorations < ROUNDS_MAX;
 }
 
 static enum holder_need end_reset(struct holder *holder)

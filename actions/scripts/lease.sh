@@ -69,6 +69,8 @@
 #
 # ephor-node may send this at any time after "ready", to one controller. Earlier controllers only log it.
 #   restored TEXT...            It has put back what another program removed. TEXT continues "ephor-node has restored".
+# The leader controls that with a verb that earlier versions of ephor-node ignore:
+#   resident paused|resumed     While it is paused, it restores no address. A session starts with "resumed".
 #
 # Before any answer the node may send:
 #   frozen WHY... | thawed      An operator has created or removed the file "freeze".

@@ -84,10 +84,10 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     remote_checks_adopt(actor);
 }
 
-static bool is_doubted(const Ephor__Lead *lead, const char *name)
+static bool is_among(const char *name, char *const *names, size_t count)
 {
-    for (size_t i = 0; i < lead->n_doubted; i++)
-        if (strcmp(lead->doubted[i], name) == 0)
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(names[i], name) == 0)
             return true;
     return false;
 }
@@ -127,8 +127,11 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     }
     actor->rules = lead->rules;
     actor->longest_fresh_ms = lead->longest_fresh_ms;
-    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
-        lease_sender_doubt(node, is_doubted(lead, node->name));
+    for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
+        lease_sender_doubt(node, is_among(node->name, lead->doubted, lead->n_doubted));
+        if (lead->leading && node->has_program)
+            lease_sender_pause(node, is_among(node->name, lead->paused, lead->n_paused));
+    }
     if (lead->announces)
         announce_again(actor);
     if (!is_new && (is_link_news || (!could_extend && actor_may_extend(actor))))

@@ -40,9 +40,10 @@ void lease_sender_lengthen(struct actor *actor); /* short leases that may not be
 void lease_sender_doubt(struct actor_node *node, bool is_doubted);
 /* Tells the nodes that are shutting down whether they have to wait. */
 void lease_sender_answer_leaving(struct actor *actor, const Ephor__Lead *lead);
-bool lease_sender_is_silent(const struct actor_node *node); /* for too long */
-bool node_takes_address(const struct actor_node *node);     /* does it take one now? */
-bool lease_can_repeat(const struct actor_node *node);       /* Does it know the line "repeat"? */
+void lease_sender_pause(struct actor_node *node, bool is_paused); /* It needs ephor-node. */
+bool lease_sender_is_silent(const struct actor_node *node);       /* for too long */
+bool node_takes_address(const struct actor_node *node);           /* does it take one now? */
+bool lease_can_repeat(const struct actor_node *node); /* Does it know the line "repeat"? */
 
 /* ---- lease_reply.c */
 void lease_reply_parse(struct actor_node *node, const char *line);

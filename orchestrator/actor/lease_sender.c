@@ -192,6 +192,13 @@ void lease_sender_answer_leaving(struct actor *actor, const Ephor__Lead *lead)
         send_leave(actor_find_node(actor, lead->dismissed[i]), "leave go");
 }
 
+void lease_sender_pause(struct actor_node *node, bool is_paused)
+{
+    if (node->phase == NODE_OPEN && node->is_paused != is_paused &&
+        channel_send(node->lease, is_paused ? "resident paused" : "resident resumed"))
+        node->is_paused = is_paused;
+}
+
 void lease_sender_doubt(struct actor_node *node, bool is_doubted)
 {
     node->is_doubted = is_doubted;
@@ -324,7 +331,7 @@ bool lease_sender_introduce(struct actor_node *node)
     if (node->lease == NULL)
         return false;
     node->cluster = 0;
-    node->has_old_gate = node->is_leaving = false;
+    node->has_old_gate = node->is_leaving = node->is_paused = false;
     node->claimed[0] = '\0'; /* or it says so again */
     introduce_cluster(node);
     text_format(line, sizeof(line), "serve %s %" PRId64, actor->name, actor->session);

@@ -168,6 +168,7 @@ struct actor_node {
     char guard_text[TEXT_SIZE]; /* why it has none */
     char frozen[TEXT_SIZE];     /* what its file "freeze" says; "": there is none */
     char claimed[TEXT_SIZE];    /* which other cluster it belongs to; "": none */
+    bool is_paused;             /* It was asked on this channel to restore no address. */
     bool is_leaving;            /* It has reported on this channel that it is shutting down. */
     bool was_leaving;           /* in the newest report */
     uint64_t cluster;           /* that this channel was told of as ours */

@@ -184,6 +184,18 @@ def address_removed_by_hand_is_put_back(lab):
     lab.settled()
 
 
+@scenario(tier="slow", patient=True)
+def address_removed_during_a_pause_stays_away(lab):
+    """The operator may be about to add it to the other node."""
+    for paused in ((), ("web",)):
+        lab.ctl("pause", *paused, "--yes")
+        lab.lab("on", 1, "ip", "addr", "del", "10.77.0.100/32", "dev", "eth0")
+        wait_for("it is missing", lambda: vip(lab)["phase"] == "lost")
+        claim(not lab.has_address(1), "it was restored")
+        lab.ctl("resume", *paused)
+        lab.settled()
+
+
 @scenario(shell=(1, 2), edits=[("local : {", 'local : { stop_lease = "3s";')])
 def stopping_leaves_the_address_until_its_lease_ends(lab):
     lab.stop()

@@ -285,6 +285,20 @@ TEST(only_the_leading_session_restores_an_address_with_a_lease, .rows = COUNT_OF
     ck_assert_int_eq(answers_until_ms(), deletions[_i].until_ms);
 }
 
+TEST(a_pause_stops_the_repair_of_addresses_but_not_of_the_guard, .rows = 4)
+{
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
+    send_line("resident paused");
+    send_line(_i == 2 ? "resident resumed" : "resident");
+    if (_i == 3)
+        flush_ruleset();
+    else
+        delete_address();
+    send_line(_i == 0 ? "repeat 2 7 b 1 1100" : "clock");
+    run_until(START_MS + 100);
+    ck_assert_int_eq(answers_until_ms(), _i < 2 ? 0 : 11000);
+}
+
 TEST(an_address_is_not_restored_after_an_answer_has_left_it_out, .rows = 2)
 {
     send_line("hold 1 7 b 1100 400 ^" VIP "/1100");

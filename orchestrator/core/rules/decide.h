@@ -30,6 +30,9 @@ bool decide_is_allowed(const struct core *core, int32_t service, struct rule_tra
 bool decide_is_automatic(const struct core *core, int32_t service, struct rule_trace *trace,
                          struct decision *decision);
 
+/* May an operator be moving this address by hand? It must have a holder. */
+bool decide_is_vip_paused(const struct core *core, const struct vip *vip);
+
 /* Has somebody taken all hands off this node, or off the member of this service (or NONE) on it?
  * Then settles the decision by rule 3 or 22. */
 bool decide_is_held(const struct core *core, int32_t node, int32_t service,

@@ -31,6 +31,15 @@ bool decide_is_held(const struct core *core, int32_t i, int32_t service, struct 
     return node->frozen[0] != '\0' || pause != NULL;
 }
 
+bool decide_is_vip_paused(const struct core *core, const struct vip *vip)
+{
+    if (core->is_paused || frozen_controller(core) != NULL ||
+        pause_on(core, vip->holder, vip->service) != NULL)
+        return true;
+    return vip->service != NONE &&
+           (core_service(core, vip->service)->is_observed || pause_of(core, vip->service) != NULL);
+}
+
 bool decide_is_allowed(const struct core *core, int32_t service, struct rule_trace *trace,
                        struct decision *d)
 {

@@ -16,7 +16,8 @@ void peers_init(struct quorum *quorum);
 void peers_close(struct quorum *quorum);
 void peers_connect(struct quorum *quorum, Ephor__Role role, uint32_t instance, int fd);
 void peers_send_lead(struct quorum *quorum);
-void peers_renew_lead(struct quorum *q); /* A follower sends it only if it has changed. */
+void peers_send_new_pauses(struct quorum *q); /* A script may delete an address at once. */
+void peers_renew_lead(struct quorum *q);      /* A follower sends it only if it has changed. */
 void peers_send_orders(struct quorum *quorum, bool always);
 void peers_send_roles(struct quorum *quorum);  /* to the actor, if they changed */
 void peers_send_policy(struct quorum *quorum); /* to checkers and actor */

@@ -5,6 +5,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/partial.h"
@@ -112,6 +113,26 @@ static char **leaving_nodes(const struct quorum *q, bool must_wait, size_t *coun
     return names;
 }
 
+/* Without a leader, the log does not know this controller's file "freeze". */
+static char **paused_nodes(const struct quorum *q, size_t *count)
+{
+    const struct core *core = quorum_newest(q)->core;
+    char **names = NULL;
+    for (int32_t i = 0; core != NULL && i < core_vip_count(core); i++) {
+        const struct vip *vip = core_vip(core, i);
+        if (vip->holder == NONE || (q->freeze.text[0] == '\0' && !decide_is_vip_paused(core, vip)))
+            continue;
+        if (names == NULL)
+            names = calloc((size_t)core_node_count(core), sizeof(*names));
+        PRE(names != NULL);
+        names[vip->holder] = core_node(core, vip->holder)->name;
+    }
+    for (int32_t i = 0; names != NULL && i < core_node_count(core); i++)
+        if (names[i] != NULL)
+            names[(*count)++] = names[i];
+    return names;
+}
+
 static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
@@ -130,6 +151,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     lead.doubted = doubted_nodes(q, &lead.n_doubted);
     lead.leaving = leaving_nodes(q, true, &lead.n_leaving);
     lead.dismissed = leaving_nodes(q, false, &lead.n_dismissed);
+    lead.paused = lead.leading ? paused_nodes(q, &lead.n_paused) : NULL;
     lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
     lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
     if (is_forced || is_news(&lead, &q->last_lead))
@@ -137,7 +159,8 @@ static void send_lead(struct quorum *q, bool is_forced)
     free(lead.doubted);
     free(lead.leaving);
     free(lead.dismissed);
-    lead.doubted = lead.leaving = lead.dismissed = NULL;
+    free(lead.paused);
+    lead.doubted = lead.leaving = lead.dismissed = lead.paused = NULL;
     q->last_lead = lead;
     q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;
 }
@@ -145,6 +168,16 @@ static void send_lead(struct quorum *q, bool is_forced)
 void peers_send_lead(struct quorum *q)
 {
     send_lead(q, true);
+}
+
+void peers_send_new_pauses(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    size_t count = 0;
+    if (core != NULL && q->last_lead.leading && (core->is_paused || core->pause_count > 0))
+        free(paused_nodes(q, &count));
+    if (count > q->last_lead.n_paused)
+        send_lead(q, true);
 }
 
 void peers_renew_lead(struct quorum *q)
