@@ -56,6 +56,8 @@ def a_server_that_binds_to_the_address_is_reported(lab: Any) -> None:
         lab.lab("on", n, "/run/node/nginx-ctl", "restart", check=False)
     ask_again(50, 51)
     await_warning(lab, f"another member binds to {VIP} port 80", "net.ipv4.ip_nonlocal_bind = 1")
+    wait_for("the failed restart does not hide the remedy", lambda: any(
+        row.get("failed_action") and "nonlocal_bind" in str(row["diagnosis"]) for row in lab.status()["problems"]))
     allow(1)
     lab.lab("on", 2, "/run/node/nginx-ctl", "start", check=False)
     wait_for("the standby works",

@@ -12,6 +12,7 @@
 #include "orchestrator/status/view/lease_wait.h"
 #include "orchestrator/status/view/policy_blame.h"
 #include "orchestrator/status/view/problem_partial.h"
+#include "orchestrator/status/view/setup_warnings.h"
 
 #include <string.h>
 
@@ -166,7 +167,9 @@ static void add_action(const struct view *view, const struct finding *f,
     text_copy(problem->failed_action, sizeof(problem->failed_action), action->text);
     if (strstr(problem->text, action->text) == NULL)
         append(problem, action->text);
-    if (kind > DIAGNOSIS_HUNG) /* the diagnosis explains the failure of the command, too */
+    /* The diagnosis or a hint explains the failure of the command, too. */
+    if (kind > DIAGNOSIS_HUNG ||
+        (f->about.member != NONE && setup_hint_of_member(view->core, f->about.member)[0] != '\0'))
         return;
     problem->diagnosis.kind = kind == DIAGNOSIS_NONE ? DIAGNOSIS_UNKNOWN : kind;
     text_format(

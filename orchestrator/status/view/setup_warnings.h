@@ -5,12 +5,18 @@
 
 #include "orchestrator/status/view/findings.h"
 
-/* Both return the flaw with its remedy, or "". */
+/* These return the flaw with its remedy, or "". */
 static inline const char *setup_warning_of_member(const struct core *core, int32_t member)
 {
     const struct member_more *more = core_member_more(core, core_member(core, member));
     bool is_outdated = core_node_of(core, member)->reach == REACH_DOWN;
     return is_outdated || (more->is_hint && !view_member_fails(core, member)) ? "" : more->warning;
+}
+
+static inline const char *setup_hint_of_member(const struct core *core, int32_t member)
+{
+    bool is_hint = core_member_more(core, core_member(core, member))->is_hint;
+    return is_hint ? setup_warning_of_member(core, member) : "";
 }
 
 const char *setup_warning_of_controller(const struct view *view, uint32_t seat,

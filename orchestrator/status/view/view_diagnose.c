@@ -156,9 +156,8 @@ void view_diagnose_member(const struct view *view, int32_t member, struct diagno
     diagnose_member(core, member, diagnosis);
     policy_blame_in_advice(view, view_main_check(core, core_member(core, member)->checks),
                            diagnosis);
-    if (setup_warning_of_member(core, member)[0] != '\0' &&
-        core_member_more(core, core_member(core, member))->is_hint)
-        text_copy(diagnosis->next, sizeof(diagnosis->next), setup_warning_of_member(core, member));
+    if (setup_hint_of_member(core, member)[0] != '\0')
+        text_copy(diagnosis->next, sizeof(diagnosis->next), setup_hint_of_member(core, member));
 }
 
 /* The problem of the node stands for those of its services, so it has to name their remedy, too. */
