@@ -67,9 +67,10 @@ def ufw(op):
 
 @step(0.5, needs_all_machines=True)
 def firewalld(op):
-    """It drops new connections while it loads its rules."""
+    """It drops new connections while it loads its rules. Its unit stops that of nftables, and the reverse."""
     disturb(op, holder_of_web(op), f"firewall-offline-cmd $(printf ' --add-port=%s' {PORTS}); "
-            "systemctl start firewalld; firewall-cmd --state", "firewall-cmd --reload", "systemctl stop firewalld")
+            "systemctl start firewalld; firewall-cmd --state; nft -f /etc/docker.nft", "firewall-cmd --reload",
+            "systemctl stop firewalld; systemctl start nftables")
 
 
 # ---------------------------------------------------------------- managers of the network

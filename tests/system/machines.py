@@ -58,7 +58,7 @@ class Switch(Device):
     def __init__(self, name, number):
         super().__init__(name, number)
         ip(name, "link add lan type bridge", f"link set lan address 02:00:00:00:00:{number:02x} up",
-           "link set eth0 master lan up", f"address add {self.address}/24 dev lan")
+           "link set eth0 master lan up", f"address add {self.address}/24 brd + dev lan")
 
 
 class Host(Device):
@@ -111,7 +111,7 @@ class Host(Device):
                 return
             self.boots += 1
             os.mkdir(self.boot_cgroup())
-            ip(self.name, "link set lo up", "link set eth0 up", f"address add {self.address}/24 dev eth0",
+            ip(self.name, "link set lo up", "link set eth0 up", f"address add {self.address}/24 brd + dev eth0",
                f"route add default via {GATEWAY}")
             # systemd-nspawn comes from the image, because its package would bring systemd to this machine.
             libraries = glob.glob(f"{self.image}/usr/lib/*-linux-*/systemd")[0]

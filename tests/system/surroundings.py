@@ -13,7 +13,6 @@ PUBLISHED_PORT = 8081
 TCP_PORTS = (22, 80, 5432, 7473, 8080, 8443, 61000)
 PROMISE_PORT = 7490
 STATE = "/var/lib/ephor"
-# The table "nat" is what Docker makes of "-p 8081:80".
 FIREWALL = f"""flush ruleset
 table inet filter {{
     chain input {{
@@ -30,7 +29,10 @@ table inet filter {{
         iifname docker0 accept
     }}
 }}
-table ip nat {{
+include "/etc/docker.nft"
+"""
+# Docker makes this of "-p 8081:80", and restores it when firewalld has emptied its table "nat".
+DOCKER = f"""table ip docker {{
     chain PREROUTING {{
         type nat hook prerouting priority dstnat;
         fib daddr type local iifname != docker0 tcp dport {PUBLISHED_PORT} dnat to 172.17.0.2:80
@@ -86,6 +88,7 @@ def start_container(machine):
 
 def equip(machine, allows_root):
     machine.write("/etc/nftables.conf", FIREWALL)
+    machine.write("/etc/docker.nft", DOCKER)
     call("chroot", machine.root, "systemctl", "enable", "nftables")
     machine.write("/etc/ssh/sshd_config.d/hardened.conf", SSHD + ("" if allows_root else "PermitRootLogin no\n"))
     os.mkdir(machine.root + STATE)
