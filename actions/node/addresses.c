@@ -124,11 +124,11 @@ static int on_address(const struct nlmsghdr *message, void *data)
     holder_note_address(&system->holder, &address, is_marked);
     if (!is_marked)
         note_own_address(listing, header, address.device);
-    struct lease *kept = is_marked && lifetime_s(attributes) > INT32_MAX
-                             ? holder_find(&system->holder, &address)
-                             : NULL;
-    if (kept != NULL)
-        kept->is_permanent = true;
+    struct lease *lease = is_marked ? holder_find(&system->holder, &address) : NULL;
+    if (lease != NULL) {
+        lease->is_permanent |= lifetime_s(attributes) > INT32_MAX;
+        lease->is_movable |= header->ifa_scope == RT_SCOPE_UNIVERSE;
+    }
     return MNL_CB_OK;
 }
 
@@ -206,11 +206,14 @@ static const char *change(struct system *system, struct lease *lease)
         return "a device name of 15 characters needs Linux 4.18";
     /* Only adding it again moves it. That would cost an address of an earlier version its routes.
      */
-    if (is_set && lease->place == PLACE_FIRST && lease->is_movable)
+    if (is_set && lease->place == PLACE_FIRST &&
+        (lease->is_movable || memory_has_early_address(system))) {
         add_request(system, lease, false);
+        lease->place = PLACE_BEHIND;
+    }
+    if (is_set && !lease->is_here && choose_scope(lease) == RT_SCOPE_HOST)
+        memory_record_early_address(system);
     add_request(system, lease, is_set);
-    lease->is_movable |= !lease->is_here || lease->place == PLACE_BEHIND;
-    lease->place = lease->place == PLACE_FIRST && lease->is_movable ? PLACE_BEHIND : lease->place;
     int error = netlink_send(&system->routes);
     if (error == 0 || (!is_set && (error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO)))
         return NULL;

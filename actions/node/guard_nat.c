@@ -8,7 +8,7 @@
 
 #include <linux/netfilter/nf_conntrack_common.h>
 
-enum { BEFORE_NAT = -190, AFTER_NAT = 310 };
+enum { BEFORE_NAT = -190, AFTER_NAT = 310, PROMISED_BATCH = 256 };
 
 static const struct hook {
     const char *name, *type;
@@ -80,15 +80,16 @@ static enum guard_space space_of(const struct nft_key *key)
     return key->size == 4 ? SPACE_V4 : key->size == 16 ? SPACE_V6 : SPACE_LINK_LOCAL;
 }
 
-/* A bare address is never known, and a kept one only while it is away: nothing else would let it
- * pass in a VRF. Returns whether a request was added. */
-static bool follow_lease(struct system *system, struct lease *lease, bool is_first)
+static void note_move(struct system *system, const struct lease *lease)
 {
-    bool is_known = lease->address_change == ADDRESS_DELETE
-                        ? lease->is_permanent || lease->held_kind == LEASE_GUARDED
-                        : lease->kind == LEASE_GUARDED;
-    if (is_known ? lease->is_known : !lease->acquires || lease->address_change == ADDRESS_DELETE)
-        return false;
+    struct nft_key key = guard_key_of(system, &lease->address);
+    if (system->nat.state == NAT_GUARDED || nat_is_possible())
+        buf_append(&system->flows.keys, &key, sizeof(key));
+}
+
+/* Returns whether a request was added. */
+static bool change_known(struct system *system, struct lease *lease, bool is_known, bool is_first)
+{
     struct nft_key key = guard_key_of(system, &lease->address);
     const struct nft_set *set = &guard_sets[space_of(&key)][KNOWN];
     lease->is_known = is_known;
@@ -103,17 +104,48 @@ static bool follow_lease(struct system *system, struct lease *lease, bool is_fir
     return true;
 }
 
-bool nat_follow_changes(struct system *system)
+/* Returns whether the rules are lacking. */
+static bool commit_known(struct system *system, bool has_requests)
 {
-    struct holder *holder = &system->holder;
-    bool has_requests = false;
-    FOR_EACH_LEASE (holder, lease)
-        if (lease->address_change != ADDRESS_STAYS)
-            has_requests |= follow_lease(system, lease, !has_requests);
     if (has_requests && nft_commit(&system->filter) != 0)
         system->nat.state = NAT_UNGUARDED;
-    return system->nat.state == NAT_UNGUARDED && system->nat.known.size > 0 && holder->can_guard &&
-           nat_is_possible();
+    return system->nat.state == NAT_UNGUARDED && system->nat.known.size > 0 &&
+           system->holder.can_guard && nat_is_possible();
+}
+
+/* A bare address is never known, and a kept one only while it is away: nothing else would let it
+ * pass in a VRF. */
+bool nat_follow_changes(struct system *system)
+{
+    bool has_requests = false;
+    FOR_EACH_LEASE (&system->holder, lease) {
+        if (lease->address_change == ADDRESS_STAYS)
+            continue;
+        bool leaves = lease->address_change == ADDRESS_DELETE;
+        bool is_known = leaves ? lease->is_permanent || lease->held_kind == LEASE_GUARDED
+                               : lease->kind == LEASE_GUARDED;
+        if (leaves || (!lease->is_here && !lease->is_being_restored))
+            note_move(system, lease);
+        if (is_known ? !lease->is_known : lease->acquires && !leaves)
+            has_requests |= change_known(system, lease, is_known, !has_requests);
+    }
+    return commit_known(system, has_requests);
+}
+
+/* A standby that has never held an address would pass its own connections to its own container. */
+bool nat_follow_promises(struct system *system)
+{
+    bool has_requests = false;
+    int count = 0;
+    FOR_EACH_LEASE (&system->holder, lease) {
+        if (lease->promised_to == 0 || lease->is_known || lease->is_forbidden || lease->is_foreign)
+            continue;
+        if (count == PROMISED_BATCH || (count == 0 && !nat_is_possible()))
+            break;
+        has_requests |= change_known(system, lease, true, !has_requests);
+        count++;
+    }
+    return count > 0 && commit_known(system, has_requests);
 }
 
 /* ---------------------------------------------------------------- rules */

@@ -41,7 +41,7 @@ struct program {
 static void add_output(void *data, const char *text)
 {
     struct program *program = data;
-    if (!program->has_channel && text_starts_with(text, "restored "))
+    if (text_starts_with(text, "restored "))
         memory_record_repair(&program->system, text);
     buf_text(&program->output, text);
 }
@@ -122,8 +122,11 @@ static void finish(struct program *program, enum holder_need need)
         flush_output(program);
         perform(system, need);
     }
-    memory_unlock(system);
     flush_output(program);
+    if (system->is_locked && system->holder.is_leader && system->holder.listed_ms != 0 &&
+        nat_follow_promises(system))
+        guard_install_rules(system, NEED_GUARD_RULES);
+    memory_unlock(system);
 }
 
 static void read_lines(struct program *program)
@@ -137,6 +140,7 @@ static void read_lines(struct program *program)
         return;
     }
     buf_commit(input, (size_t)size);
+    memory_forget_repair(&program->system);
     char *line = input->data, *end;
     while (!holder->is_ended &&
            (end = memchr(line, '\n', input->size - (size_t)(line - input->data))) != NULL) {
@@ -169,7 +173,18 @@ static void close_channel(struct program *program)
     holder_note_channel_end(&program->system.holder);
 }
 
-enum { FD_INPUT, FD_OUTPUT, FD_HANGUP, FD_PORT, FD_WATCH, FD_EVENTS, FD_ARP, FD_ICMP6, FDS };
+enum {
+    FD_INPUT,
+    FD_OUTPUT,
+    FD_HANGUP,
+    FD_PORT,
+    FD_WATCH,
+    FD_EVENTS,
+    FD_ARP,
+    FD_ICMP6,
+    FD_FLOWS,
+    FDS
+};
 
 /* Returns false when nothing is left to do. Bare and kept addresses stay. */
 static bool run_once(struct program *program)
@@ -190,7 +205,8 @@ static bool run_once(struct program *program)
         [FD_WATCH] = {system->holder.is_leader ? system->changes_fd : -1, POLLIN, 0},
         [FD_EVENTS] = {system->holder.is_leader ? system->watch.fd : -1, POLLIN, 0},
         [FD_ARP] = {is_probing ? system->arp_fd : -1, POLLIN, 0},
-        [FD_ICMP6] = {is_probing ? system->icmp6_fd : -1, POLLIN, 0}};
+        [FD_ICMP6] = {is_probing ? system->icmp6_fd : -1, POLLIN, 0},
+        [FD_FLOWS] = {stale_flows_search(&system->flows), POLLIN, 0}};
     int64_t wait_ms = MIN(MIN(port_ms, next_ms), watch_next_ms(system, now_ms)) - now_ms;
     poll(fds, FDS, wait_ms > INT32_MAX ? -1 : wait_ms < 0 ? 0 : (int)wait_ms);
     bool is_due = next_ms <= now_mono_ms();
@@ -209,6 +225,8 @@ static bool run_once(struct program *program)
     if (is_due)
         finish(program, holder_wake(&system->holder, now_mono_ms()));
     flush_output(program);
+    if (fds[FD_FLOWS].revents != 0)
+        stale_flows_read(system);
     return true;
 }
 
@@ -332,6 +350,7 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     program.system.gate.path = uses_gate ? "/etc/ephor-gate.conf" : NULL;
     buf_init(&program.system.gate.words, CHANNEL_MAX);
     buf_init(&program.system.nat.known, CHANNEL_MAX);
+    buf_init(&program.system.flows.keys, CHANNEL_MAX);
     buf_init(&program.input, CHANNEL_MAX);
     buf_init(&program.output, CHANNEL_MAX);
     int status = work(&program);
@@ -339,6 +358,8 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     netlink_close(&program.system.routes);
     netlink_close(&program.system.filter);
     netlink_close(&program.system.queries);
+    netlink_close(&program.system.flows.table);
+    buf_close(&program.system.flows.keys);
     buf_close(&program.system.nat.known);
     buf_close(&program.system.gate.words);
     buf_close(&program.input);

@@ -154,15 +154,34 @@ void memory_record_leave(struct system *system)
 
 void memory_record_repair(struct system *system, const char *line)
 {
-    remember(system, "restored", line);
+    system->has_recorded_repair = remember(system, "restored", line);
+}
+
+void memory_forget_repair(struct system *system)
+{
+    if (system->has_recorded_repair)
+        unlinkat(system->folder_fd, "restored", 0);
+    system->has_recorded_repair = false;
 }
 
 void memory_report_repair(struct system *system)
 {
+    static const char earlier[] = " in an earlier session";
     char line[LINE_SIZE];
     if (memory_read_line(system->folder_fd, "restored", line, sizeof(line)) == 0 &&
         unlinkat(system->folder_fd, "restored", 0) == 0 && text_starts_with(line, "restored "))
-        holder_say(&system->holder, "%s", line);
+        holder_say(&system->holder, "%s%s", line, strstr(line, earlier) == NULL ? earlier : "");
+}
+
+void memory_record_early_address(struct system *system)
+{
+    if (!memory_has_early_address(system))
+        remember(system, "early", "");
+}
+
+bool memory_has_early_address(const struct system *system)
+{
+    return faccessat(system->folder_fd, "early", F_OK, 0) == 0;
 }
 
 /* ---------------------------------------------------------------- other sessions */
@@ -301,6 +320,7 @@ void memory_forget_leader(struct system *system)
 {
     char epoch[NAME_SIZE];
     text_format(epoch, sizeof(epoch), "%" PRId64, system->holder.epoch);
+    unlinkat(system->folder_fd, "known", 0); /* See nat.sh. */
     if (!remember(system, "word", epoch))
         fail(system, "cannot write " FOLDER);
 }

@@ -55,6 +55,12 @@ struct nat {
     struct buf known; /* It has a struct nft_key for each address. */
 };
 
+struct stale_flows {
+    struct buf keys; /* It has a struct nft_key for each address that has come or gone. */
+    size_t searched; /* The table is being read for so many of the first ones. */
+    struct netlink table;
+};
+
 struct watch {
     int fd;              /* It receives the events of addresses and links, unless it is -1. */
     uint32_t generation; /* Ephor's tables had the digest in this generation of the ruleset. */
@@ -68,9 +74,10 @@ struct system {
     struct netlink queries; /* It reads the ruleset while `filter` collects a transaction. */
     struct renewal renewal;
     struct nat nat;
+    struct stale_flows flows;
     struct watch watch;
     int folder_fd, lock_fd, changes_fd; /* Each is -1 if it is not open. The last is inotify. */
-    bool is_locked;
+    bool is_locked, has_recorded_repair;
     bool is_watched;      /* The folder has not changed since it was opened. */
     int64_t recalled_ms;  /* holder.memory was read then. */
     int arp_fd, icmp6_fd; /* -1: not available */
@@ -97,9 +104,14 @@ void memory_begin_session(struct system *system);
 void memory_record_leave(struct system *system);
 void memory_record_leader(struct system *system);
 void memory_forget_leader(struct system *system); /* with the lock; the epoch stays */
-/* A session without a channel leaves its latest repair for the next leader to report. */
+/* The controller may hang. Until it sends another line, the latest repair is therefore kept for the
+ * next leader to report. */
 void memory_record_repair(struct system *system, const char *line);
+void memory_forget_repair(struct system *system);
 void memory_report_repair(struct system *system);
+/* Later sessions may move an address that was added before the machine's own one. */
+void memory_record_early_address(struct system *system);
+bool memory_has_early_address(const struct system *system);
 
 /* Reads the first line of a file, without blanks around it. Returns 0 or an errno. */
 int memory_read_line(int folder_fd, const char *name, char *line, size_t size);
@@ -120,8 +132,13 @@ void guard_list_open(struct system *system);
 
 /* ---- guard_nat.c */
 void nat_take_over(struct system *system);
-/* This precedes addresses_change. Returns whether the rules have to be installed again. */
-bool nat_follow_changes(struct system *system);
+/* Both need the lock, and return whether the rules have to be installed again. */
+bool nat_follow_changes(struct system *system); /* This precedes addresses_change. */
+bool nat_follow_promises(struct system *system);
+
+/* ---- stale_flows.c */
+int stale_flows_search(struct stale_flows *flows); /* Returns the descriptor to wait for, or -1. */
+void stale_flows_read(struct system *system);
 
 /* ---- guard_renewal.c. Sets must be static. A renewal that fails needs a transaction. */
 void renewal_open(struct renewal *renewal);

@@ -13,7 +13,7 @@ watched_line=''  # A background shell was started for this line.
 
 # This precedes the extension of the guards, so that no address is deleted while it has a lease.
 note_expiry_dates() {
-    [ -z "$expiring$watched_line" ] || remember expiry "$$.$parsed_count $moved_cs"
+    [ -z "$expiring$known$watched_line" ] || remember expiry "$$.$parsed_count $moved_cs"
 }
 
 is_newest_line() { # -> $found
@@ -41,6 +41,7 @@ delete_expired() { # with the lock
     expired=$picked
     [ -z "$expired" ] || delete_addresses "$expired"
     shut_guards "$expired" # A line that arrives at this moment must not confirm them.
+    forget_flows "$expired"
 }
 
 await_dates() {
@@ -56,6 +57,7 @@ await_dates() {
 }
 
 watch_expiry() {
-    [ -z "$expiring" ] || [ "$watched_line" = $parsed_count ] || in_background await_dates
-    watched_line=${routed:+$parsed_count}
+    [ -n "$expiring" ] || [ "$nat_state" = guarded ] || { watched_line=''; return 0; }
+    [ "$watched_line" = $parsed_count ] || in_background await_dates
+    watched_line=$parsed_count
 }

@@ -244,7 +244,7 @@ note_acquired() { # LIST
     pick out "$picked" "$ours"
     [ -n "$picked" ] || return 0
     names_of "$picked"
-    ours=$ours${names# }
+    ours=$ours${names# } arrived="$arrived $picked"
     announce_acquired "$picked"
 }
 
@@ -376,6 +376,7 @@ finish_after_answer() {
     for item in $released; do case $item in */??????????) kept_items="$kept_items $item" ;; esac; done # See KEPT_S.
     guard_nat "$kept_items"
     [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || install_rules
+    forget_flows "$released$arrived"
     watch_expiry
     run_queues
 }
@@ -403,7 +404,7 @@ hold() { # with the lock
     [ -z "$resident" ] || remember "looked.$controller" ""
     apply_gate
     check_dates || { refuse "$reason"; return; }
-    has_new_listing='' foreign='' released=''
+    has_new_listing='' foreign='' released='' arrived=''
     if needs_listing; then
         list_addresses || { refuse "the addresses cannot be listed"; return; }
         has_new_listing=yes listed_for=$named

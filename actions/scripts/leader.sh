@@ -83,6 +83,7 @@ take_lead() { # -> $reason
         reason="a later session of $leader was opened"
     elif record_leader; then
         forget_node_state
+        recall_known
         return 0
     else
         reason="cannot write $dir: is the disk full, or read-only?"

@@ -10,7 +10,7 @@
 # shellcheck disable=SC2034,SC2086,SC2154 # The parts share their variables.
 
 NAT_WATCH_S=900 # TCP repeats a segment for so long.
-known=''        # The list has what this session has held.
+known=''        # The list has what the node has held. The file "known" keeps it for later sessions.
 nat_state=''    # It is "guarded" or "unsupported" once the rules were tried.
 
 nat_rules() {
@@ -54,6 +54,12 @@ note_known() { # LIST -> the new ones in $picked
     names_of "$known"
     pick out "$1" "$names"
     known="$known${picked:+ $picked}"
+    [ -z "$picked" ] || remember known "$known;"
+}
+
+recall_known() { # A full disk may have cut off the end.
+    recall known
+    case $found in *";") known=${found%;} ;; esac
 }
 
 compose_known() { # LIST [delete] -> $known_commands
@@ -80,13 +86,20 @@ guard_nat() { # LIST
 forget_known() { # LIST -> $known_commands
     names_of "$1"
     pick out "$known" "$names"
+    [ -z "$known" ] || remember known "$picked;"
     known=$picked
     compose_known "$1" delete
 }
 
+# A UDP flow keeps the translation of its first packet for as long as its client sends.
+forget_flows() { # LIST, of addresses that have come or gone
+    [ -z "$1" ] || [ "$nat_state" != guarded ] || ! command -v conntrack >/dev/null || in_background delete_flows "$1"
+}
+delete_flows() { for item in $1; do nice -n 19 conntrack -D -p udp --orig-dst "${item%@*}"; done; }
+
 restore_nat_rules() { is_leader && install_rules; } # with the lock
 
-# A node whose leases have expired may be cut off together with clients, and a reloaded firewall would let them in.
+# A former holder may still have connections to clients, which a reloaded firewall would let pass again.
 watch_nat_rules() { # in the background shell of expiry.sh
     watched_s=0
     while [ -n "$nft" ] && [ $watched_s -lt $NAT_WATCH_S ] && is_newest_line && is_leader && is_nat_possible; do

@@ -27,6 +27,8 @@ DOCKER = """table inet docker {
     chain published {
         ip daddr 10.9.0.100 tcp dport 80 dnat ip to 172.17.0.2
         ip6 daddr fd00::5 tcp dport 80 dnat ip6 to fd17::2
+        ip daddr 10.9.0.100 udp dport 80 dnat ip to 172.17.0.2
+        ip6 daddr fd00::5 udp dport 80 dnat ip6 to fd17::2
         fib daddr type local tcp dport 81 dnat ip to 172.17.0.2
         fib daddr type local tcp dport 81 dnat ip6 to fd17::2
         ip daddr 10.9.0.100 tcp dport 82 redirect to 8082
@@ -162,6 +164,7 @@ def test_dnat_ends_with_the_lease_of_a_killed_program(shell):
     run("nft 'flush set inet ephor1 owned4; flush set inet ephor1 owned6; flush set arp ephor1 owned4'")
     claim_silence(servers, connections)
     run("ip addr add 10.9.0.100/32 dev eth0; ip addr add fd00::5/128 dev eth0 nodad")
+    wait_for("the kernel has added its IPv6 route", lambda: "local fd00::5" in run("ip -6 route show table local"))
     claim(all(connect_all(servers)), "an address that another program has added is blocked")
 
 
@@ -175,6 +178,22 @@ def test_dnat_stays_blocked_when_a_cut_off_node_reloads_its_firewall(shell):
     wait_for("the addresses are deleted", lambda: not any(map(has, VIPS)))
     run("nft -f -", text="flush ruleset\n" + DOCKER)
     wait_for("the rules are back", lambda: "fd00::5" in scripts.elements("known6"))
+    claim_silence(servers, connections)
+
+
+@also_with_the_shell
+def test_dnat_stays_blocked_when_a_standby_reloads_its_firewall_in_a_later_session(shell):
+    servers = add_container()
+    p = begin(shell)
+    connections = connect_all(servers)
+    p.send(hold(9, 1))
+    settle(p)
+    p.close()
+    p = Program(shell, "lease.sh")
+    p.send(hold(1, 2))
+    settle(p)
+    run("nft -f -", text="flush ruleset\n" + DOCKER)
+    wait_for("the rules are back", lambda: settle(p) is not None and "fd00::5" in scripts.elements("known6"))
     claim_silence(servers, connections)
 
 
@@ -193,6 +212,46 @@ def test_a_former_holder_and_its_container_reach_the_new_one(shell):
     successor = listen(PEER, 80)
     for namespace, address in itertools.product((NS, BOX), VIPS):
         claim(connect(namespace, address, 80, successor), f"{namespace} does not reach {address}")
+
+
+@also_with_the_shell
+def test_udp_flows_follow_the_address(shell):
+    def bound(namespace, address, port):
+        end = socket_in(namespace, socket.AF_INET6, socket.SOCK_DGRAM)
+        end.bind((address, port))
+        end.settimeout(SILENCE_S)
+        return end
+
+    def reach(server, text):
+        def arrives(client, address):
+            with contextlib.suppress(OSError):
+                client.sendto(f"{text} {address}".encode(), (address, 80))
+                return any(data == f"{text} {address}".encode() for data in iter(lambda: server.recv(99), b""))
+        for flow in flows:
+            wait_for(f"{flow[1]} leads to {text}", lambda: arrives(*flow))
+    scripts.needs.require("conntrack")
+    add_container()
+    flows = [(bound(NS, "::ffff:10.9.0.1", 0), "::ffff:10.9.0.100"), (bound(NS, "fd00::1", 0), "fd00::5")]
+    container, successor = bound(BOX, "::", 80), bound(PEER, "::", 80)
+    p = begin(shell)
+    reach(container, "the container")
+    p.send(hold(9, 1))
+    settle(p)
+    scripts.peer_has(*VIPS)
+    reach(successor, "the new holder")
+    run("ip link set eth1 arp off", PEER)
+    acquire(p, BOTH)
+    reach(container, "the container again")
+
+
+def test_a_standby_that_has_never_held_the_address_reaches_the_holder(node):
+    add_container()
+    scripts.peer_has(*VIPS)
+    p = Program(node, "lease.sh")
+    p.send(hold(1, 1) + f" *n1,7490 *n2,7490,10.9.0.2,{'a' * 32}" + "".join(f" %{word}/1" for word in BOTH))
+    settle(p)
+    holder = listen(PEER, 80)
+    claim(all(connect(NS, address, 80, holder) for address in VIPS), "it does not reach the holder")
 
 
 @also_with_the_shell
@@ -297,6 +356,18 @@ def test_a_thousand_renewals_do_not_change_it_either(node):
     claim_rest(node, V4, [("0.0.0.0", "alive4")])
 
 
+def test_renewals_of_the_shell_leave_no_processes(_):
+    def count():
+        return len(subprocess.run(["ip", "netns", "pids", NS], capture_output=True, check=True).stdout.split())
+    p = begin(SH)
+    date = uptime() + 10 * LEASE_CS
+    p.send(f"hold 500 1 {BOOT} {date} {10 * LEASE_CS} ~{BOTH[0]}/{date}")
+    for _ in range(30):
+        p.send(f"repeat 501 1 {BOOT} 500 {date}")
+        claim(p.line(("same", "refused")).startswith("same"), "a lease was lost")
+    wait_for("only the loop and one shell that waits for the date are left", lambda: count() <= 3)
+
+
 def test_only_root_renews_and_only_what_is_alive(node):
     def send(mark, uid):
         with socket_in(NS, socket.AF_INET, socket.SOCK_DGRAM, uid=uid) as sender, contextlib.suppress(PermissionError):
@@ -367,6 +438,17 @@ def test_deleted_addresses_return_without_a_line(node):
     run("ip addr add 10.9.0.1/24 dev eth0")
     wait_for("it moves behind the machine's own address", lambda: scripts.exchange(
         p, 9, guarded(9, 1, words("~", BOTH))) and run("hostname -I").split()[:2] == ["10.9.0.1", "10.9.0.100"])
+
+
+def test_the_next_session_reports_and_completes_a_repair_that_nobody_has_heard(node):
+    p = begin(node, BOTH[:1])
+    run("ip addr flush dev eth0")
+    p.line("restored")
+    run("ip addr add 10.9.0.1/24 dev eth0")
+    p = Program(node, "lease.sh")
+    p.send(guarded(1, 2, "~" + BOTH[0]))
+    claim(any(line.endswith("had deleted in an earlier session") for line in settle(p)), "the repair is not reported")
+    claim(run("hostname -I").split()[:2] == ["10.9.0.1", "10.9.0.100"], addresses())
 
 
 def test_nothing_is_restored_after_the_lease(node):
