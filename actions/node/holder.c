@@ -184,7 +184,7 @@ static enum holder_need hold_as_new_leader(struct holder *holder)
     if (holder->ports != NULL)
         holder->ports->has_rules = holder->ports->has_failed = false;
     holder->share.state = SHARING_UNKNOWN;
-    holder->repair = (struct holder_repair){.due_ms = 0};
+    holder->repair = (struct holder_repair){.is_paused = holder->repair.is_paused};
     holder->listed_ms = 0;
     FOR_EACH_LEASE (holder, lease) {
         lease->valid_until_ms = lease->owned_until_ms = lease->life_set_ms = lease->extra_ms =

@@ -287,8 +287,8 @@ TEST(only_the_leading_session_restores_an_address_with_a_lease, .rows = COUNT_OF
 
 TEST(a_pause_stops_the_repair_of_addresses_but_not_of_the_guard, .rows = 4)
 {
-    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
     send_line("resident paused");
+    send_line("hold 1 7 b 1100 400 ^" VIP "/1100");
     send_line(_i == 2 ? "resident resumed" : "resident");
     if (_i == 3)
         flush_ruleset();
