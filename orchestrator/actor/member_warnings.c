@@ -109,7 +109,8 @@ void member_warning_conclude(struct actor_node *node)
     if (w->last.sockets[0] == '\0' && w->next.sockets[0] != '\0')
         hurry_others(node->actor, node->inquiry.member);
     finding->is_new |= warns ? is_same && !w->is_confirmed : !is_same;
-    node->inquiry.is_amiss |= warns;
+    node->inquiry.is_amiss |= warns && !is_same;
+    node->inquiry.has_warning |= warns;
     w->is_confirmed = is_same || !warns;
     w->last = w->next;
 }

@@ -21,6 +21,7 @@ struct inquiry { /* of questions to one node, whether its members are ready */
     size_t address_count;  /* of the members that were asked about */
     int64_t due_ms;        /* the next one; in an open one, the answer; 0: not decided yet */
     bool is_open;          /* it goes on, with or without a channel */
+    bool has_warning;      /* A warning is confirmed, and may stay for good. */
     bool is_amiss;         /* some member was not ready */
     bool is_refused;       /* the node's gate is too old for it, and that was said */
 };

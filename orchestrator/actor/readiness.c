@@ -91,9 +91,10 @@ static void report_findings(struct actor_node *node)
 
 static void end_inquiry(struct actor_node *node)
 {
+    int64_t least_ms = node->inquiry.has_warning ? MENDING_MS : AGAIN_MS;
     int64_t wait_ms = node->inquiry.is_amiss
                           ? MENDING_MS
-                          : AGAIN_MS + (int64_t)node->inquiry.address_count * EACH_MS;
+                          : least_ms + (int64_t)node->inquiry.address_count * EACH_MS;
     channel_close(node->inquiry.channel);
     node->inquiry.channel = NULL;
     verify_end(node->inquiry.verify);
@@ -439,7 +440,7 @@ static void run_node(struct actor_node *node)
         go_on(node, inquiry->member);
     } else if (!outbox_has_ready(node->actor, node->name)) {
         inquiry->is_open = true;
-        inquiry->is_amiss = false;
+        inquiry->is_amiss = inquiry->has_warning = false;
         inquiry->address_count = 0;
         go_on(node, next_member(node, 0));
     }

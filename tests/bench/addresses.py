@@ -73,7 +73,8 @@ class Contender:
         if version == 6:
             for number, host in enumerate(("cli", "n1", "n2"), 1):
                 self.ip(host, "addr", "add", f"fd77::{number}/64", "dev", "eth0", "nodad")
-        self.ip("cli", "route", "add", str(self.network), "dev", "eth0")
+        for host in "cli", "n1", "n2":
+            self.ip(host, "route", "add", str(self.network), "dev", "eth0")
 
     def ip(self, host: str, *words: str) -> str:
         return subprocess.run(["ip", "-n", self.lab.ns(host), *words], capture_output=True, text=True,
