@@ -23,8 +23,8 @@ relocate memory.sh agent.sh order.sh >"$work/order"
 # Only the decisions are real. A change of an address is noted instead of being made.
 lease() ( # LINE
     . "$work/lease_functions"
-    for unused in await_renewals note_routed_dates forget_guards shut_guards announce_acquired adjust_ports \
-        group_items report_contested finish_after_answer; do
+    for unused in await_renewals note_expiry_dates forget_guards shut_guards announce_acquired adjust_ports \
+        recall_known group_items report_contested finish_after_answer; do
         eval "$unused() { :; }"
     done
     renew() { false; }
