@@ -322,6 +322,10 @@ static int release(struct program *program)
         forget_leader(system);
     if (problem != NULL)
         fprintf(stderr, "ephor-node: %s\n", problem);
+    else if (memory_has_controller(system))
+        fputs("ephor-node: a controller is still connected, and may put the addresses back: stop "
+              "ephord on all controllers, then run this again\n",
+              stderr);
     return problem == NULL ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

@@ -243,6 +243,26 @@ static bool is_lease_program(int64_t pid)
     return is_found;
 }
 
+/* ephor-node replaces its input when it outlives a session. */
+static bool lacks_channel(struct system *system, const char *name, int64_t until_ms)
+{
+    char text[TEXT_SIZE], path[NAME_SIZE], input[NAME_SIZE] = "";
+    int64_t pid;
+    (void)until_ms;
+    memory_read_line(system->folder_fd, name, text, sizeof(text));
+    text[strcspn(text, " ")] = '\0';
+    if (!text_parse_int(text, 2, INT32_MAX, &pid) || !is_lease_program(pid))
+        return true;
+    text_format(path, sizeof(path), "/proc/%" PRId64 "/fd/0", pid);
+    return readlink(path, input, sizeof(input) - 1) < 0 ? errno == ENOENT
+                                                        : strcmp(input, "/dev/null") == 0;
+}
+
+bool memory_has_controller(struct system *system)
+{
+    return !for_each_file(system, "lease.", lacks_channel);
+}
+
 /* ephor-node may still keep addresses by promises, so it is only told that its channel has ended.
  */
 static void end_session(int64_t pid)

@@ -101,6 +101,7 @@ bool memory_open(struct system *system);
 void memory_read(struct system *system, bool locks);
 void memory_unlock(struct system *system);
 void memory_begin_session(struct system *system);
+bool memory_has_controller(struct system *system); /* Is one connected? */
 void memory_record_leave(struct system *system);
 void memory_record_leader(struct system *system);
 void memory_forget_leader(struct system *system); /* with the lock; the epoch stays */

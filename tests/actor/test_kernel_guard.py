@@ -474,6 +474,15 @@ def test_release_leaves_nothing(node):
     claim(p.process.wait(HANG_S) == 0 and "ephor" not in run("nft list tables") + addresses(), "something has returned")
 
 
+def test_release_warns_of_a_controller_that_is_still_connected(node):
+    def warns():
+        return "still connected" in run(f"nsenter --mount={scripts.MOUNTS} {node[0]} --release 2>&1")
+    p = begin(node)
+    claim(warns(), "it does not warn")
+    p.close()
+    wait_for("it no longer warns", lambda: not warns())
+
+
 def test_its_memory_is_protected(node):
     process = f"/proc/{Program(node, 'lease.sh').process.pid}"
     if "libasan" not in run(f"cat {process}/maps"):  # The sanitizer disables locking.
