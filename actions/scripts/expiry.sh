@@ -11,9 +11,14 @@
 SLEEP_MAX_CS=200 # A shell whose line was replaced ends within this time.
 watched_line=''  # A background shell was started for this line.
 
-# This precedes the extension of the guards, so that no address is deleted while it has a lease.
+# This precedes the extension of the guards, so that no address is deleted while it has a lease. The previous
+# shell ends now, and the loop may end with its next answer, so the new shell cannot start any later.
 note_expiry_dates() {
-    [ -z "$expiring$known$watched_line" ] || remember expiry "$$.$parsed_count $moved_cs"
+    [ -n "$expiring$known$watched_line" ] || return 0
+    remember expiry "$$.$parsed_count $moved_cs"
+    [ -n "$expiring" ] || { [ -n "$known" ] && is_nat_possible; } || { watched_line=''; return 0; }
+    [ "$watched_line" = $parsed_count ] || in_background await_dates
+    watched_line=$parsed_count
 }
 
 is_newest_line() { # -> $found
@@ -46,6 +51,7 @@ delete_expired() { # with the lock
 
 await_dates() {
     exec 6>&- 7>&- 8<&- # These belong to renew.sh.
+    uses_resident=''
     while [ -n "$expiring" ] && pick_expired; do
         if [ -n "$expired" ]; then
             locked delete_expired
@@ -54,10 +60,4 @@ await_dates() {
         fi
     done
     watch_nat_rules
-}
-
-watch_expiry() {
-    [ -n "$expiring" ] || [ "$nat_state" = guarded ] || { watched_line=''; return 0; }
-    [ "$watched_line" = $parsed_count ] || in_background await_dates
-    watched_line=$parsed_count
 }

@@ -377,7 +377,6 @@ finish_after_answer() {
     guard_nat "$kept_items"
     [ -z "$nft" ] || [ -z "$has_guarded" ] || [ -n "$has_own_rules" ] || install_rules
     forget_flows "$released$arrived"
-    watch_expiry
     run_queues
 }
 

@@ -93,11 +93,11 @@ forget_known() { # LIST -> $known_commands
 
 # A UDP flow keeps the translation of its first packet for as long as its client sends.
 forget_flows() { # LIST, of addresses that have come or gone
-    [ -z "$1" ] || [ "$nat_state" != guarded ] || ! command -v conntrack >/dev/null || in_background delete_flows "$1"
+    [ -z "$1" ] || ! is_nat_possible || ! command -v conntrack >/dev/null || in_background delete_flows "$1"
 }
 delete_flows() { for item in $1; do nice -n 19 conntrack -D -p udp --orig-dst "${item%@*}"; done; }
 
-restore_nat_rules() { is_leader && install_rules; } # with the lock
+restore_nat_rules() { is_leader && recall_known && install_rules; } # with the lock
 
 # A former holder may still have connections to clients, which a reloaded firewall would let pass again.
 watch_nat_rules() { # in the background shell of expiry.sh

@@ -136,7 +136,6 @@ renew() {
         remember "looked.$controller" "asked $asked_at"
         say "look $line_epoch $asked_at $base_until $moved_cs $words" >&6
     fi
-    watch_expiry
     run_queues
     [ $resident_bytes -lt $RESIDENT_BYTES ] || resident_start
     return 0

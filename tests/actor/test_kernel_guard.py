@@ -182,6 +182,17 @@ def test_dnat_stays_blocked_when_a_cut_off_node_reloads_its_firewall(shell):
 
 
 @also_with_the_shell
+def test_the_rules_return_also_if_the_last_line_could_not_be_answered(shell):
+    add_container()
+    p = begin(shell)
+    p.process.stdout.close()
+    p.send(guarded(9, 1, words("~", BOTH), left=200))
+    wait_for("the addresses are deleted", lambda: not any(map(has, VIPS)))
+    run("nft -f -", text="flush ruleset\n" + DOCKER)
+    wait_for("the rules are back", lambda: "fd00::5" in scripts.elements("known6"))
+
+
+@also_with_the_shell
 def test_dnat_stays_blocked_when_a_standby_reloads_its_firewall_in_a_later_session(shell):
     servers = add_container()
     p = begin(shell)

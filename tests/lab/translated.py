@@ -124,6 +124,8 @@ class Partitions:
             time.sleep(random.uniform(0, length_s))
             self.flush(old)
         time.sleep(length_s)
+        # Otherwise the address could move after the clients have begun to look for its holder.
+        wait_for(f"the controller notices {self.story}", lambda: not reach_all(self.lab), every=0.1)
         if step.after_move_s and step.split is NO_CONTROLLER:
             self.traffic.reach_from(old, other_than(old))
 
