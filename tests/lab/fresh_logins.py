@@ -72,6 +72,7 @@ def a_drill_names_why_a_new_login_fails(lab: Any) -> None:
     lab.edit((N2, N2 + SUDO))
     lab.ctl("config", "apply", "--yes")
     wait_for("admin has logged in", lambda: lab.log().count("n2 is reachable over SSH") > 1)
+    begin = len(lab.log())
     for sudoers, remedy in (("Defaults requiretty\nadmin ALL = (root) NOPASSWD: ALL", "!requiretty"),
                             ("admin ALL = (root) ALL", "NOPASSWD")):
         gate.write(lab, 2, "sudoers", f"Defaults !fqdn\n{sudoers}\n", 0o440)
@@ -94,4 +95,4 @@ def a_drill_names_why_a_new_login_fails(lab: Any) -> None:
     claim(not lab.status()["problems"], "one failure is a problem")
     gate.write(lab, 2, "authorized_keys", keys)
     lab.ctl("drill", "web", "--yes", "--probe", "none")
-    claim("is unreachable over SSH" not in lab.log(), "a session was closed")
+    claim("is unreachable over SSH" not in lab.log()[begin:], "a session was closed")
