@@ -475,6 +475,19 @@ TEST(test_a_primary_that_cannot_commit_is_critical_and_stays, .rows = 2)
     ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
 }
 
+TEST(test_a_reading_that_fails_does_not_end_the_outage_while_the_standbys_are_down)
+{
+    begin(1, "primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");
+    bench_say(&b, 1, 1, STATE_CRITICAL);
+    bench_say(&b, 1, 2, STATE_CRITICAL);
+    report("primary synchronous=1 100\nconfirming=0", "", "");
+    bench_wait(&b, GRACE_MS);
+    report("", "", "");
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
+    report("", "standby 100", "");
+    ck_assert_int_ne(web()->verdict, STATE_CRITICAL);
+}
+
 TEST(test_hanging_commits_are_critical_at_once_if_no_standby_can_return, .rows = 2)
 {
     begin(1, "primary synchronous=1 100\nconfirming=1", "standby 100", "standby 100");

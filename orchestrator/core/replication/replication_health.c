@@ -81,8 +81,10 @@ static bool shows_no_writes(const struct core *core, const struct replication *r
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
         return !s->is_observed;
+    /* A reading that fails, as on a primary with many waiting commits, is no recovery. */
+    bool is_judged = own->is_known || (core->rules >= RULES_ALONE && r->no_writes_ms != 0);
     return own->refuses_writes ||
-           (own->is_known && count_confirming(core, r) < replication_count_required(r, own));
+           (is_judged && count_confirming(core, r) < replication_count_required(r, own));
 }
 
 int64_t replication_watch(struct core *core, int32_t service)
