@@ -21,6 +21,7 @@ from overlaps import Passage
 
 PERIOD_S = 0.025  # The flows of one port have their turn in each period.
 RETRY_S = 0.5
+ROUNDS_MAX = 20
 # TCP pauses ever longer while it is blocked. UDP does not, so it also finds a short gap in a guard.
 KINDS = ("tcp-new", "tcp-open", "tcp-pushed", "udp-open", "udp-pushed")
 
@@ -186,7 +187,8 @@ class Traffic:
             with self.lock:
                 self.take_turn(port)
                 # The kernel delivers at once, so the whole exchange usually needs no further wakeup.
-                while events := self.selector.select(0):
+                # A socket may keep reporting an error that no read returns, so the rounds are limited.
+                for events in itertools.islice(iter(lambda: self.selector.select(0), []), ROUNDS_MAX):
                     for key, _ in events:
                         if self.selector.get_map().get(key.fd) is key:
                             key.data()
