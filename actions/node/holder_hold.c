@@ -135,9 +135,17 @@ static enum holder_need say_held(struct holder *holder)
     return holder_renew_lifetimes(holder);
 }
 
+/* Another program may have deleted it, and DNAT works without it for as long as its guard is open.
+ */
+static bool has_left_unshut(struct holder *holder, const struct lease *lease)
+{
+    return lease->kind == LEASE_LEAVING && !lease->is_here && !lease->is_done &&
+           holder->can_guard && !holder_has_twin(holder, lease);
+}
+
 static enum holder_need answer(struct holder *holder)
 {
-    bool forgets = false;
+    bool changes_guard = false;
     holder_report_restored(holder);
     if (holder->line.is_silent)
         return holder_renew_lifetimes(holder);
@@ -149,7 +157,9 @@ static enum holder_need answer(struct holder *holder)
             report_forbidden(holder, lease);
         else if (lease->is_foreign && !lease->is_here)
             report_foreign(holder, lease);
-        forgets |= lease->guard_change != GUARD_STAYS;
+        else if (has_left_unshut(holder, lease))
+            lease->guard_change = GUARD_SHUT;
+        changes_guard |= lease->guard_change != GUARD_STAYS;
         /* A result that no acquisition waits for must not stand in for a later probe. */
         if ((!lease->is_here && lease->probes_first) || !holder_probe_has_ended(holder, lease))
             continue;
@@ -157,7 +167,7 @@ static enum holder_need answer(struct holder *holder)
             holder_say(holder, "contested %s %s", lease->word, lease->probe.mac);
         lease->probe = (struct probe){.due_ms = 0};
     }
-    return forgets ? holder_await(holder, NEED_GUARD_CHANGES, say_held) : say_held(holder);
+    return changes_guard ? holder_await(holder, NEED_GUARD_CHANGES, say_held) : say_held(holder);
 }
 
 /* ---------------------------------------------------------------- 4: acquire */
@@ -364,6 +374,7 @@ static enum holder_need shut_guards(struct holder *holder)
         lease->valid_until_ms = 0;
         lease->held_kind = LEASE_UNNAMED;
         lease->probe = (struct probe){.due_ms = 0};
+        lease->is_done |= lease->kind == LEASE_LEAVING;
         lease->guard_change = GUARD_SHUT;
     }
     return holder->can_guard ? holder_await(holder, NEED_GUARD_CHANGES, end_shutting)

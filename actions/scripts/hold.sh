@@ -213,11 +213,23 @@ extend_bare() {
 
 # ---------------------------------------------------------------- 2: releasing
 
-# The next holder waits for the answer, so the guards of $released are shut after it.
+# The next holder waits for the answer, so the guards of $released are shut after it if possible.
 release_unnamed() {
     pick out "$lives" "$named"
     released=$picked
     [ -z "$released" ] || delete_addresses "$released"
+}
+
+# Another program may have deleted an address that is leaving.
+shut_before_answer() {
+    [ -n "$released$leaves" ] && works_without_address "$released $leaves" || return 0
+    names_of "$released"
+    pick out "$leaves" "$names"
+    gone=$released is_shut=yes
+    for item in $picked; do
+        case $ours in *" ${item%@*}@"*) ;; *) is_foreign $item || gone="$gone $item" ;; esac
+    done
+    shut_guards "$gone"
 }
 
 # ---------------------------------------------------------------- 3: acquiring
@@ -324,6 +336,9 @@ acquire() {
 
 # Opens the guards of addresses that are on their way from another node. That is safe because they are not here.
 open_in_advance() { # -> $opened $opened_until
+    names_of "$known"
+    pick in "$opens" "$names"
+    ! works_without_address "$picked" || return 0
     pick out "$opens" "$ours"
     split_list $ACQUIRE_MAX "$picked"
     coming='' failed='' opened_until=$latest
@@ -370,7 +385,7 @@ say_held() {
 
 finish_after_answer() {
     pick out "$released" "$opened"
-    shut_guards "$picked"
+    [ -n "$is_shut" ] || shut_guards "$picked"
     [ "$known_line" = $parsed_count ] || { guard_nat "$extended"; known_line=$parsed_count; }
     kept_items=''
     for item in $released; do case $item in */??????????) kept_items="$kept_items $item" ;; esac; done # See KEPT_S.
@@ -403,7 +418,7 @@ hold() { # with the lock
     [ -z "$resident" ] || remember "looked.$controller" ""
     apply_gate
     check_dates || { refuse "$reason"; return; }
-    has_new_listing='' foreign='' released='' arrived=''
+    has_new_listing='' foreign='' released='' arrived='' is_shut=''
     if needs_listing; then
         list_addresses || { refuse "the addresses cannot be listed"; return; }
         has_new_listing=yes listed_for=$named
@@ -419,6 +434,7 @@ hold() { # with the lock
     [ -n "$is_listed" ] || { refuse "the addresses cannot be listed"; return; }
     adjust_ports || { refuse "the ports cannot be closed"; return; }
     opened=' '
+    shut_before_answer
     [ -z "$opens" ] || open_in_advance
     report_foreign
     report_contested

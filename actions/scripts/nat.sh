@@ -48,6 +48,9 @@ is_nat_possible() {
     [ "${tracked:-0}" != 0 ]
 }
 
+# DNAT and IPv6 sockets work without the address, so their guard must not be open while another node may hold it.
+works_without_address() { case ${1%@*} in *:*) ;; *) is_nat_possible ;; esac; } # LIST
+
 lacks_nat_rules() { [ -z "$nat_state" ] && [ -n "$known" ] && is_nat_possible; }
 
 note_known() { # LIST -> the new ones in $picked

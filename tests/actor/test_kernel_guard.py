@@ -182,6 +182,31 @@ def test_dnat_stays_blocked_when_a_cut_off_node_reloads_its_firewall(shell):
 
 
 @also_with_the_shell
+def test_dnat_stays_blocked_while_an_address_is_on_its_way_back(shell):
+    servers = add_container()
+    p = begin(shell)
+    connections = connect_all(servers)
+    p.send(hold(9, 1), guarded(10, 1, words("!", BOTH)))
+    settle(p)
+    claim_silence(servers, connections)
+
+
+@also_with_the_shell
+def test_dnat_ends_before_a_release_is_confirmed(shell):
+    """One address was deleted by hand. The answer cannot be written, which ends the shell."""
+    servers = add_container()
+    p = begin(shell)
+    connections = connect_all(servers)
+    run_there("echo by hand >/run/ephor/freeze")
+    settle(p)
+    run("ip addr del 10.9.0.100/32 dev eth0")
+    p.process.stdout.close()
+    p.send(hold(9, 1) + " " + words("-", BOTH))
+    p.process.wait(HANG_S)
+    claim_silence(servers, connections)
+
+
+@also_with_the_shell
 def test_the_rules_return_also_if_the_last_line_could_not_be_answered(shell):
     add_container()
     p = begin(shell)

@@ -24,7 +24,7 @@ relocate memory.sh agent.sh order.sh >"$work/order"
 lease() ( # LINE
     . "$work/lease_functions"
     for unused in await_renewals note_expiry_dates forget_guards shut_guards announce_acquired adjust_ports \
-        recall_known group_items report_contested finish_after_answer; do
+        recall_known shut_before_answer group_items report_contested finish_after_answer; do
         eval "$unused() { :; }"
     done
     renew() { false; }
