@@ -332,6 +332,17 @@ TEST(test_a_lost_address_is_put_back)
     ck_assert_int_eq(core_vip(b.core, 0)->holder, 0);
 }
 
+TEST(test_a_slow_login_takes_no_address_from_its_holder)
+{
+    open_settled();
+    struct vip *vip = core_vip(b.core, 0);
+    bench_tell(&b, ORDER_HOLD, vip->order, "v1", "n1", RESULT_LOST);
+    bench_tell(&b, ORDER_HOLD, vip->order, "v1", "n1", RESULT_UNREACHABLE);
+    ck_assert_int_eq(vip->phase, VIP_GRANTED);
+    bench_wait(&b, ACQUIRE_MS);
+    ck_assert_int_eq(vip->phase, VIP_RELEASING);
+}
+
 TEST(test_what_was_put_back_stays_when_its_provider_fails)
 {
     open_settled();

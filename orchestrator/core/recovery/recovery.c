@@ -397,6 +397,13 @@ static void hold_denied(struct core *core, struct vip *vip, const struct fact *f
         move_give_up(core, vip->service, f->outcome.text, effects);
 }
 
+/* A controller that has just started may not have logged in yet, while the holder serves. */
+static bool awaits_login(const struct core *core, const struct vip *vip, const struct fact *f)
+{
+    return core->rules >= RULES_ALONE && f->outcome.result == RESULT_UNREACHABLE &&
+           core_node(core, vip->holder)->reach != REACH_DOWN;
+}
+
 static void hold_failed(struct core *core, struct vip *vip, const struct fact *f,
                         struct effects *effects)
 {
@@ -422,7 +429,7 @@ static void hold_failed(struct core *core, struct vip *vip, const struct fact *f
         move_give_up(core, vip->service, f->outcome.text, effects);
     else if (stays)
         vip_held(core, vip, effects);
-    else if (s != NULL && s->is_spread && !is_lost)
+    else if (s != NULL && s->is_spread && !is_lost && !awaits_login(core, vip, f))
         spread_refused(core, vip, effects);
     else if (f->outcome.result != RESULT_UNREACHABLE)
         vip_set(core, vip, VIP_LOST); /* rule 15 puts it back */
