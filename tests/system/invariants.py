@@ -192,9 +192,9 @@ class Judge:
         primaries = [machine for machine in self.site.roles.primaries() if machine in present]
         if len(primaries) != 1:
             return f"{len(primaries)} servers are primaries"
-        streaming = query_locally(primaries[0], "SELECT application_name FROM pg_stat_replication "
+        streaming = query_locally(primaries[0], "SELECT host(client_addr) FROM pg_stat_replication "
                                                 "WHERE state = 'streaming'") or []
-        missing = [m.name for m in present if m not in primaries and m.name not in streaming]
+        missing = [m.name for m in present if m not in primaries and m.address not in streaming]
         return missing and f"{missing[0]} does not replicate"
 
     def check_data(self):
