@@ -52,7 +52,7 @@ delete_expired() { # with the lock
 await_dates() {
     exec 6>&- 7>&- 8<&- # These belong to renew.sh.
     uses_resident=''
-    while [ -n "$expiring" ] && pick_expired; do
+    while [ -n "$expiring" ] && is_leader && pick_expired; do
         if [ -n "$expired" ]; then
             locked delete_expired
         else
