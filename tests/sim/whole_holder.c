@@ -126,6 +126,17 @@ static void show_address(struct whole_holder *h, int32_t vip)
     }
 }
 
+/* The holder deletes the address at the end of its lease, which hides a guard that ends later. It
+ * could be killed before that, though. */
+static void check_guard_dates(struct whole_holder *h)
+{
+    FOR_EACH_LEASE (&h->holder, lease)
+        if ((lease->guard_change == GUARD_OPEN || lease->guard_change == GUARD_EXTEND) &&
+            h->holder.asked_ms + lease->guard_ms > lease->until_ms)
+            sim_broken(h->node->whole->world, "WAIT-OUT",
+                       "the guard of %s on %s outlasts its lease", lease->word, h->node->name);
+}
+
 /* Before any time passes, the others get to see what it has done. */
 static void show_changes(struct whole_holder *h)
 {
@@ -277,6 +288,8 @@ static void perform(struct whole_holder *h)
                           (uint32_t)(holder->controller[1] - '0'), holder->session);
     else if (h->need == NEED_PACKETS)
         answer_probes(h);
+    else if (h->need == NEED_GUARD_CHANGES)
+        check_guard_dates(h);
     else if (h->need == NEED_ADDRESS_CHANGES)
         node->kernel.late_ms = sim_between(random_of(h), 0, KERNEL_LATE_MS);
     kernel_perform(&node->kernel, &h->holder, h->need, fails(h));
