@@ -360,7 +360,9 @@ def renew_for(p, wanted, key, seconds):
     p.send(f"hold 500 1 {BOOT} {date} {LEASE_CS + 10} " + " ".join(f"~{word}/{date}" for word in wanted))
     p.holds(500, *wanted)
     wait_for("the key is there", lambda: repeat() and f" {key} " in alive(), HANG_S, 0.2)
-    wait_for("the lifetimes fit this lease", lambda: repeat() and not re.search(r"lft \d{3}", addresses()), HANG_S, 0.2)
+    # On an emulated machine a listing takes seconds, and a line renews only one batch of lifetimes.
+    wait_for("the lifetimes fit this lease",
+             lambda: all(repeat() for _ in range(40)) and not re.search(r"lft \d{3}", addresses()), HANG_S, 0.2)
     wait_for("all lines are answered", lambda: seen.append(repeat()) or len(seen) > 5 * (2 + seconds),
              10 * seconds + HANG_S, 0.2)
     return set(seen[10:])
