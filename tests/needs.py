@@ -40,6 +40,7 @@ PACKAGES = {
     "sshd": "openssh-server",
     "sudo": "sudo",
     "zsh": "zsh",
+    "/lib/systemd/systemd": "systemd",
     "/usr/lib/frr/bgpd": "frr",
     "/usr/bin/aws": "awscli",
     "/usr/lib/nagios/plugins/check_icmp": "monitoring-plugins-basic",

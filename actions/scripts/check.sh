@@ -4,6 +4,7 @@
 #              /THE/PLUGIN ARG...    a plugin, which gets so many seconds
 #              load | memory | process NAME | disk PATH... | file PATH
 #              agent SERVICE ocf:PROVIDER:TYPE NAME=VALUE...    "monitor" of a resource agent
+#              agent SERVICE systemd:UNIT                       the same of a unit
 #   node:    ready
 #            NUMBER|TEXT             a piece of what it says, with \036 for each end of a line
 #            NUMBER!TEXT             the first line of its standard error, or the reason that an agent gives
@@ -80,6 +81,8 @@ look_at_file() { # PATH; where a file system does not answer, only what has a li
 # As a probe: on a standby much is rightly missing that the service has where it runs. In a shell of its
 # own, for the environment.
 ask_agent() ( # agent SERVICE ocf:PROVIDER:TYPE NAME=VALUE...
+    # shellcheck disable=SC2154 # of agent.sh
+    case $3 in systemd:*) run $within /bin/sh -c "$systemd_agent" "${3#*:}" monitor; exit ;; esac
     use_agent "$3" "$2" "$seconds" || { printf '%s\n' "$n?$why" >&3; exit; }
     shift 3
     for word in "$@"; do

@@ -13,7 +13,7 @@
 # of its own, so it is not remembered.
 # The arguments "ocf:PROVIDER:TYPE" and ACTION are those of an OCF resource agent, which gets the
 # parameters in its environment; its "restart" is stop and start, and its "restart-promoted" demote, both
-# of these, and promote.
+# of these, and promote. "systemd:UNIT" and ACTION do the same for a unit, without parameters.
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL
 umask 077
@@ -120,11 +120,14 @@ case ${1:-} in ocf:*)
     fi ;;
 esac
 # During a shutdown, systemd has queued this stop behind the handover, which waits for this command.
-if [ -e $dir/leaving ] && [ "${2:-}" = stop ] && [ "${1##*/}" = systemctl ]; then
-    program=$1
-    shift
-    set -- "$program" --job-mode=ignore-dependencies "$@"
-fi
+at_once=''
+[ ! -e $dir/leaving ] || at_once=--job-mode=ignore-dependencies
+program=${1:-}
+# shellcheck disable=SC2154 # of agent.sh
+case "$program ${2:-}" in
+systemd:*) set -- /bin/sh -c "$systemd_agent" "${1#*:}" "${2:-}" "$key" $at_once ;;
+'systemctl stop' | *'/systemctl stop') shift; set -- "$program" $at_once "$@" ;;
+esac
 limit=
 command -v timeout >/dev/null 2>&1 && limit="timeout -k 2 $timeout"
 # A daemon that the command leaves behind may keep our pipe: a reader of its own drains it then,

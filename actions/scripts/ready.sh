@@ -43,7 +43,7 @@ can_remember() {
 
 # Each of these: is it so? If not -> $why
 may_run() { # WORD...; who may have an agent start something may ask whether it would
-    case "${1:-} ${2:-}" in ocf:*' validate-all') ;; *) allowed_command "$@"; return ;; esac
+    case "${1:-} ${2:-}" in ocf:*' validate-all' | systemd:*' validate-all') ;; *) allowed_command "$@"; return ;; esac
     name=$1
     shift 2
     allowed_command "$name" start "$@" || allowed_command "$name" promote "$@"
@@ -130,6 +130,7 @@ has_program() { # PROGRAM, where order.sh would find it
 can_run() { # WORD...
     case ${1:-} in
     '') return 0 ;;
+    systemd:*) can_run systemctl start "${1#*:}"; return ;;
     ocf:*)
         use_agent "$1" ephor 15 || return 1
         [ "${2:-}" != validate-all ] || would_start "$@"

@@ -21,8 +21,9 @@
 
 enum {
     UNREACHABLE_MS = 1500,
-    AGAIN_MS = 200,    /* until it is asked again */
-    LOST_MS = 5000,    /* without a way to the node after it was begun: then its end is unknown */
+    AGAIN_MS = 200, /* until it is asked again */
+    LOST_MS = 5000, /* without a way to the node after it was begun: then its end is unknown */
+    NO_SUCH_PROGRAM = 127,
     OUT_OF_TIME = 124, /* as timeout(1) says it */
 };
 
@@ -147,6 +148,10 @@ static void read_exit(struct pending_order *pending, const char *text)
     int64_t status;
     if (!text_parse_int(text, 0, 255, &status))
         status = -1;
+    if (status == NO_SUCH_PROGRAM && ocf_is_unit(pending->order->argv[0])) {
+        status = OCF_NOT_INSTALLED;
+        text_copy(pending->output, sizeof(pending->output), OCF_OLD_GATE);
+    }
     if (is_done(pending, status)) {
         end_command(pending, EPHOR__RESULT__RESULT_DONE, "");
         return;

@@ -7,6 +7,7 @@
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
+#include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/now.h"
@@ -158,7 +159,8 @@ static void on_answer(struct actor_node *node, struct remote_check *remote_check
     } else if (mark == '.') {
         on_all_told(node, remote_check);
     } else if (mark == '?') {
-        remote_check_report_unasked(node->actor, remote_check, text);
+        bool is_old = text_starts_with(text, "there is no resource agent systemd:");
+        remote_check_report_unasked(node->actor, remote_check, is_old ? OCF_OLD_GATE : text);
         remote_check_free(&node->remote_checks.list, remote_check);
     }
 }

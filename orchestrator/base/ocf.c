@@ -31,5 +31,10 @@ const char *ocf_status_name(int status)
 
 bool ocf_is_agent(char *const *argv, unsigned long count)
 {
-    return count > 0 && text_starts_with(argv[0], "ocf:");
+    return count > 0 && (text_starts_with(argv[0], "ocf:") || ocf_is_unit(argv[0]));
+}
+
+bool ocf_is_unit(const char *agent)
+{
+    return text_starts_with(agent, "systemd:");
 }

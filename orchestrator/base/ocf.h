@@ -15,7 +15,10 @@ enum ocf_status { /* those by which something is decided */
 /* "not installed"; NULL: no agent says this. */
 const char *ocf_status_name(int status);
 
-/* Are these the words of a resource agent, "ocf:PROVIDER:TYPE" first? */
+/* Are these the words of a resource agent, "ocf:PROVIDER:TYPE" or "systemd:UNIT" first? */
 bool ocf_is_agent(char *const *argv, unsigned long count);
+bool ocf_is_unit(const char *agent);
+
+#define OCF_OLD_GATE "the gate is too old for systemd:UNIT; see 'ephorctl config gate --program'"
 
 #endif

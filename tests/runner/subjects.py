@@ -22,6 +22,7 @@ class Subject:
 SUBJECTS = {
     "access": Subject("status/login/ status/api/ sys/http/ sys/*token sys/ticket sys/callers supervisor/secret "
                       "machine/spent_tickets", "*_in_a_browser lab/isolation"),
+    "agents": Subject("actions/scripts/agent actions/scripts/order actions/scripts/check", "agent_*"),
     "checks": Subject("checks/ checker/ sys/net/ actor/remote_check",
                       "protocols/* lab/distribution lab/elected lab/holder lab/policy"),
     "consensus": Subject("raft/ consensus/raft/ consensus/store/ consensus/engine consensus/reads consensus/roster "

@@ -1,6 +1,7 @@
 /* The rules of fences, of ties between services, and of what a service does when it moves. */
 #include "orchestrator/config/rules/rules.h"
 
+#include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/core/limits.h"
@@ -168,7 +169,30 @@ static void check_vips_first(struct recovery_rules *rules, struct conf_value *se
             "applies to services that are started or promoted; this one has no command for that");
 }
 
-/* "ocf:PROVIDER:TYPE", then parameters. */
+/* systemctl would take a pattern for all units that match it. */
+static void check_unit(struct recovery_rules *rules, const struct conf_value *service,
+                       struct conf_value *word)
+{
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:_.\\@-";
+    struct conf_value *promotable = conf_value_child(service, "promotable");
+    const char *unit = word->text + strlen("systemd:"), *at = strchr(unit, '@');
+    if (unit[0] == '\0' || unit[strspn(unit, letters)] != '\0')
+        conf_issue(rules->issues, word, NULL, "'%.80s' is not a unit such as \"systemd:nginx\"",
+                   word->text);
+    else if (at != NULL && (at[1] == '\0' || at + 1 == strrchr(unit, '.')))
+        conf_issue(rules->issues, word, NULL, "'%.80s' is a template: name an instance after the @",
+                   word->text);
+    if (word->next != NULL)
+        conf_issue(rules->issues, word->next, NULL,
+                   "'%.80s' takes no parameters: set them in a drop-in of the unit", word->text);
+    if (promotable != NULL && !promotable->is_bad && promotable->number != 0)
+        conf_issue(rules->issues, promotable, NULL,
+                   "'%.80s' cannot promote: set the commands promote and demote instead",
+                   word->text);
+}
+
+/* "ocf:PROVIDER:TYPE", then parameters; or "systemd:UNIT". */
 static void check_agent(struct recovery_rules *rules, struct conf_value *service)
 {
     struct conf_value *agent = conf_value_child(service, "agent");
@@ -179,6 +203,10 @@ static void check_agent(struct recovery_rules *rules, struct conf_value *service
     const char *colon = NULL;
     CONF_EACH_TEXT(word, command)
     {
+        if (word == command->first && ocf_is_unit(word->text)) {
+            check_unit(rules, service, word);
+            return;
+        }
         if (word == command->first) {
             colon = text_starts_with(word->text, "ocf:") ? strchr(word->text + 4, ':') : NULL;
             if (colon == NULL || colon == word->text + 4 || colon[1] == '\0' ||

@@ -153,7 +153,8 @@ const struct conf_row conf_service_rows[] = {
              .help = "Time after which the member is not ready."),
     ACTION("services.*.agent",
            .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
-                   "]. It performs every action that has no command of its own, and monitors the "
+                   "], or a unit, [ \"systemd:nginx\" ]. It performs every action that has no "
+                   "command of its own, and monitors the "
                    "service."),
     COMMAND("services.*.agent.command", .flags = CONF_REQUIRED,
             .help = "Agent and its parameters."),
