@@ -342,7 +342,7 @@ bool text_starts_with(const char *text, const char *prefix)
 bool text_has_word(const char *text, const char *word)
 {
     size_t size = strlen(word);
-    for (const char *s = text; (s = strstr(s, word)) != NULL; s += size) {
+    for (const char *s = text; size > 0 && (s = strstr(s, word)) != NULL; s += size) {
         bool begins = s == text || (!isalnum((unsigned char)s[-1]) && s[-1] != '-' && s[-1] != '_');
         char next = s[size];
         if (begins && !isalnum((unsigned char)next) && next != '-' && next != '_')
