@@ -20,6 +20,7 @@ PACKAGES = {
     "fence_ipmilan": "fence-agents",
     "fish": "fish",
     "haproxy": "haproxy",
+    "icinga2": "icinga2-bin",
     "ip": "iproute2",
     "ipmi_sim": "openipmi",
     "ipmitool": "ipmitool",

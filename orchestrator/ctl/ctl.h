@@ -68,6 +68,7 @@ struct ctl {
     struct api_server server;
     const char *url, *token_file;                  /* of it; NULL = not given */
     char address[SERVER_SIZE], token[SECRET_SIZE]; /* what the server may refer to */
+    const char *password_file;
     bool allows_http;
     int64_t patience_ms; /* a call is repeated for so long while there is no leader */
     enum output_format format;

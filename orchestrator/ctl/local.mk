@@ -17,6 +17,11 @@ IMPORT_NAGIOS = \
 	orchestrator/ctl/nagios/recipients.c \
 	orchestrator/ctl/nagios/select.c \
 	orchestrator/ctl/nagios/write.c
+IMPORT_ICINGA = \
+	orchestrator/ctl/nagios/icinga.h \
+	orchestrator/ctl/nagios/icinga_command.c \
+	orchestrator/ctl/nagios/icinga_objects.c \
+	orchestrator/ctl/nagios/icinga_read.c
 
 # The search of the failure analysis: a state in, findings out, for ephorctl and for tests.
 noinst_LIBRARIES += libfailures.a
@@ -31,7 +36,7 @@ libfailures_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS)
 
 bin_PROGRAMS += ephorctl
 ephorctl_SOURCES = \
-	$(IMPORT_NAGIOS) \
+	$(IMPORT_NAGIOS) $(IMPORT_ICINGA) \
 	orchestrator/ctl/call.c \
 	orchestrator/ctl/complete.c orchestrator/ctl/complete.h \
 	orchestrator/ctl/ctl.h \
@@ -103,6 +108,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/failures/print.c \
 	orchestrator/ctl/failures/site_votes.c orchestrator/ctl/failures/site_votes.h \
 	orchestrator/ctl/failures/report.c orchestrator/ctl/failures/report.h \
+	orchestrator/ctl/nagios/icinga_api.c \
 	orchestrator/ctl/nagios/import.c \
 	orchestrator/ctl/output/columns.c orchestrator/ctl/output/columns.h \
 	orchestrator/ctl/output/json_errors.c orchestrator/ctl/output/json_errors.h \
@@ -141,6 +147,7 @@ CTL_TESTS = \
 	tests/ctl/test_failures.py \
 	tests/ctl/test_fleet.py \
 	tests/ctl/test_history.sh \
+	tests/ctl/test_icinga.py \
 	tests/ctl/test_import.sh \
 	tests/ctl/test_input.py \
 	tests/ctl/test_problems.py \

@@ -83,6 +83,7 @@
     X(SERVICE, "service", 0, LIST, setup.service, 0)               \
     X(NODE, "node", 0, TEXTS, setup.nodes, 0)                      \
     X(USER, "user", 0, TEXT, setup.user, 0)                        \
+    X(PASSWORD_FILE, "password-file", 0, TEXT, password_file, 0)   \
     X(VIP, "vip", 0, TEXT, setup.vip, 0)                           \
     X(REACH, "reach", 0, TEXT, setup.reach, 0)                     \
     X(INTERFACE, "interface", 0, TEXT, setup.interface, 0)         \

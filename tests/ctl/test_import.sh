@@ -93,7 +93,8 @@ check 'Reload ephord to use it' ./ephord --check-config -c "$work/nagios.conf"
 check 'a file is not written over' \
     fails ./ephorctl import nagios "$work/nagios" --out "$work/nagios.conf"
 check 'a file that is not there is an error' fails ./ephorctl import nagios "$work/none"
-check 'only nagios is known' fails ./ephorctl import icinga "$work/nagios"
+check 'other products are not known' fails ./ephorctl import zabbix "$work/nagios"
+check 'files of Nagios are no answers of Icinga' fails ./ephorctl import icinga "$work/nagios"
 
 # A Nagios from source has its plugins elsewhere; sudo needs a word.
 cat >"$work/other.cfg" <<END

@@ -1,7 +1,7 @@
-/* Any bytes as the configuration of a Nagios: what comes out is a configuration that Ephor takes,
- * with its receivers, too. For libFuzzer. */
+/* Any bytes as the configuration of a Nagios, or as answers of Icinga 2 if they begin with a brace:
+ * what comes out is a configuration that Ephor takes, with its receivers, too. For libFuzzer. */
 #include "orchestrator/config/config.h"
-#include "orchestrator/ctl/nagios/import.h"
+#include "orchestrator/ctl/nagios/icinga.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,6 +38,20 @@ static const char *find_program(struct nagios *nagios, const char *program)
     return name[0] == '\0' ? NULL : conf_arena_format(&nagios->arena, "/usr/bin/%s", name);
 }
 
+static void read_icinga(struct nagios *nagios, const uint8_t *data, size_t size)
+{
+    struct icinga icinga;
+    struct errbuf e;
+    struct buf text;
+    buf_init(&text, ICINGA_ANSWER_MAX);
+    buf_append(&text, data, size);
+    icinga_init(&icinga, nagios);
+    if (icinga_read(&icinga, buf_string(&text), text.size, &e) == ERR_OK)
+        icinga_define(&icinga);
+    icinga_close(&icinga);
+    buf_close(&text);
+}
+
 /* The receivers stand behind "# ". */
 static void enable_receivers(struct buf *text)
 {
@@ -55,7 +69,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     nagios_init(&nagios);
     nagios.find_program = find_program;
     buf_init(&text, NAGIOS_OUTPUT_MAX);
-    nagios_read(&nagios, "input", (const char *)data, size);
+    if (size > 0 && data[0] == '{')
+        read_icinga(&nagios, data, size);
+    else
+        nagios_read(&nagios, "input", (const char *)data, size);
     nagios_write(&nagios, &text);
     if (!text.failed)
         must_load(&text);

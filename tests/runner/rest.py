@@ -68,6 +68,8 @@ def list_parts(build: str) -> Parts:
                         for side in ("Limits", "Bind", "Consul", "Kubernetes", "Ansible", "Ec2")],
             "balancers": [script(build, f"members_in_{name}", 15, "ctl/test_fleet.py", name)
                           for name in ("haproxy", "prometheus", "traefik")],
+            "icinga": [script(build, f"icinga_{name}", seconds, "ctl/test_icinga.py", name)
+                       for name, seconds in (("same_states", 45), ("agent", 20))],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
             "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
             "week": [Job("week_of_random_errors",

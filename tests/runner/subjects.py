@@ -38,6 +38,7 @@ SUBJECTS = {
     "engines": Subject("consensus/external/",
                        "*_with_etcd *_with_zookeeper test_contract_etcd test_contract_zookeeper test_contract_memory"),
     "errors": Subject("core/verdicts/window core/verdicts/partial core/verdicts/opinion", "week_of_random_errors"),
+    "import": Subject("ctl/nagios/", "icinga_*"),
     "leases": Subject("actions/ actor/lease actor/node actor/beat actor/announce core/addresses/ core/rules/profile "
                       "quorum/fast_timing quorum/orderly_stop sys/ssh/",
                       "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping "

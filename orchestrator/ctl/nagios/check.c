@@ -8,6 +8,7 @@
 enum {
     SECOND = 1000,
     MINUTE = 60 * SECOND,
+    TIMEOUT_MAX_S = 3600,
     FLAP_CHECKS = 20, /* among so many Nagios looks for changes */
     DAY = 24 * 3600 * SECOND,
     TOLD_AS_SIZE = 160 /* of a passive check in ephor.conf(5) */
@@ -49,8 +50,7 @@ static char stale_state(const struct nagios *nagios, const struct nagios_definit
     if (check == NULL)
         return '3';
     text_format(name, sizeof(name), "%.*s", (int)strcspn(check, "!"), check);
-    const struct nagios_entry *command = nagios_find(&nagios->by_name[NAGIOS_COMMAND], name);
-    const char *line = command == NULL ? NULL : nagios_get(command->value, "command_line");
+    const char *line = nagios_command_line(nagios, of, name);
     const char *state = line == NULL ? NULL : strstr(line, "check_dummy ");
     if (state == NULL)
         return '\0';
@@ -119,7 +119,9 @@ bool nagios_check(struct nagios *nagios, const struct nagios_definition *host,
     const struct nagios_definition *of = service != NULL ? service : host;
     const char *text = nagios_get(of, "max_check_attempts");
     int attempts = text == NULL ? 0 : nagios_number(text);
-    uint32_t timeout_s = service != NULL ? nagios->service_timeout_s : nagios->host_timeout_s;
+    double timeout_s = service != NULL ? nagios->service_timeout_s : nagios->host_timeout_s;
+    if (of->timeout_s > 0)
+        timeout_s = of->timeout_s < TIMEOUT_MAX_S ? of->timeout_s : TIMEOUT_MAX_S;
     if (nagios_way(nagios, of) == NAGIOS_WAY_TOLD)
         return put_passive(nagios, of, out);
     buf_text(out, service != NULL ? "" : "scope = \"node\"; ");
@@ -132,7 +134,11 @@ bool nagios_check(struct nagios *nagios, const struct nagios_definition *host,
                     "check_interval 0: Nagios checks only on demand, Ephor checks regularly");
     put_duration(out, "interval", interval_ms(nagios, of, "check_interval", 5), 100);
     put_duration(out, " retry", interval_ms(nagios, of, "retry_interval", 1), 50);
-    put_duration(out, " timeout", (double)timeout_s * SECOND, 10);
+    put_duration(out, " timeout", timeout_s * SECOND, 10);
+    if (interval_ms(nagios, of, "check_interval", 5) > DAY || of->timeout_s > TIMEOUT_MAX_S)
+        nagios_note(nagios, &of->place, "intervals are limited to a day, and timeouts to an hour");
+    if (nagios->is_icinga && service != NULL)
+        buf_text(out, " timeout_state = \"unknown\";");
     if (attempts > 0)
         buf_format(out, " fall = %d;", attempts < ATTEMPTS_MAX ? attempts : ATTEMPTS_MAX);
     buf_text(out, nagios_hours(nagios, nagios_get(of, "check_period")));

@@ -26,6 +26,9 @@ struct command {
     const struct nagios_definition *contact;        /* ... or else of a notification */
     const char *args[NAGIOS_ARGS_MAX + 1];
     bool is_used[NAGIOS_ARGS_MAX + 1];
+    const char *environment; /* This command line precedes that of the check, or is NULL. */
+    bool is_remote;          /* The check runs on its node, so its program need not exist here. */
+    uint32_t word_count;
     bool is_impossible; /* and it is noted why */
 };
 
@@ -37,6 +40,13 @@ static const struct nagios_place *place_of(const struct command *c)
                                          : c->service != NULL ? c->service
                                                               : c->host;
     return &of->place;
+}
+
+static void refuse_length(struct command *c)
+{
+    if (!c->is_impossible)
+        nagios_note(c->nagios, place_of(c), "left out: a command that is too long");
+    c->is_impossible = true;
 }
 
 static const char *or_name(const char *value, const struct nagios_definition *host)
@@ -257,6 +267,8 @@ static void split_args(struct command *c, const char *text)
         text = *text == '!' ? text + 1 : NULL;
         if (n > 0)
             expand(c, buf_string(&raw), &value);
+        if (raw.failed || value.failed)
+            refuse_length(c);
         c->args[n] = conf_arena_text(&c->nagios->arena, buf_string(n > 0 ? &value : &raw));
     }
     buf_close(&raw);
@@ -329,6 +341,8 @@ static void put_program(struct command *c, const struct buf *word, struct buf *o
     const char *name = buf_string(word), *path = name;
     if (name[0] == '\0' || strpbrk(name, "$\001\002\003") != NULL)
         path = NULL;
+    else if (c->is_remote) /* Checks on nodes need a full path. */
+        buf_text(out, name[0] == '/' ? "" : "\"/usr/bin/env\", ");
     else if (nagios->find_program != NULL)
         path = nagios->find_program(nagios, name);
     if (path != NULL) {
@@ -336,7 +350,7 @@ static void put_program(struct command *c, const struct buf *word, struct buf *o
         if (name[0] == '/' && strcmp(name, path) != 0)
             nagios_note(nagios, place_of(c), "'%.100s' does not exist here; using '%.100s'", name,
                         path);
-        if (nagios->needs_privileges != NULL && nagios->needs_privileges(path))
+        if (!c->is_remote && nagios->needs_privileges != NULL && nagios->needs_privileges(path))
             nagios_note(nagios, place_of(c),
                         "'%.100s' is setuid or has file capabilities, but plugins get no more than "
                         "raw sockets: if it fails, set new_privileges = true, see ephor.conf(5)",
@@ -353,10 +367,8 @@ static void put_word(struct command *c, const char *text, size_t size, struct bu
     size_t before = out->size;
     buf_text(out, ", ");
     put_quoted(out, text, size);
-    if (out->size - before <= WORD_MAX_BYTES && !out->failed)
-        return;
-    nagios_note(c->nagios, place_of(c), "left out: a command that is too long");
-    c->is_impossible = true;
+    if (out->size - before > WORD_MAX_BYTES || out->failed)
+        refuse_length(c);
 }
 
 /* False: only a shell can run it. */
@@ -370,7 +382,7 @@ static bool put_words(struct command *c, const char *text, struct buf *out)
             break;
         buf_clear(&word);
         text = next_word(text, &word);
-        if (text == NULL || count > WORDS_MAX)
+        if (text == NULL || ++c->word_count > WORDS_MAX)
             text = NULL;
         else if (count > 1)
             put_word(c, buf_string(&word), word.size, out);
@@ -408,15 +420,25 @@ static void put_command(struct command *c, const char *text, struct buf *out)
     struct buf words, line;
     buf_init(&words, TEXT_MAX_BYTES);
     buf_init(&line, TEXT_MAX_BYTES);
-    if (!put_words(c, text, &words)) {
-        buf_clear(&words);
+    if (c->environment != NULL) {
+        expand(c, c->environment, &line);
+        words.failed |= !put_words(c, buf_string(&line), &words);
+        buf_text(&words, ", ");
+        buf_clear(&line);
+    }
+    size_t start = words.size;
+    if (!put_words(c, text, &words) && !words.failed) {
+        buf_cut(&words, start);
         buf_text(&words, "\"/bin/sh\", \"-c\"");
         put_dates(text, &line);
         put_word(c, buf_string(&line), line.size, &words);
         nagios_hint(c->nagios, place_of(c), "'%.60s' needs a shell: its check runs one",
                     c->args[0]);
     }
-    buf_format(out, "command = [ %s ];", buf_string(&words));
+    if (words.failed || line.failed)
+        refuse_length(c);
+    buf_format(out, "%scommand = [ %s ];", c->is_remote ? "via = \"ssh\"; " : "",
+               buf_string(&words));
     if (c->service == NULL && conf_resource_condition(buf_string(&words)) != NULL) {
         buf_text(out, " failover = false;");
         nagios_hint(c->nagios, place_of(c),
@@ -433,8 +455,8 @@ static void put_command(struct command *c, const char *text, struct buf *out)
 static bool begins_with_sudo(const char *text)
 {
     for (size_t size = 1; size > 0; text += size) {
-        text += strspn(text, " \t");
-        size = strcspn(text, " \t");
+        text += strspn(text, " \t'");
+        size = strcspn(text, " \t'");
         const char *name = text + size;
         while (name > text && name[-1] != '/')
             name--;
@@ -464,31 +486,43 @@ static void put_privileges(const struct command *c, const char *text, struct buf
     }
 }
 
+const char *nagios_command_line(const struct nagios *nagios, const struct nagios_definition *of,
+                                const char *command)
+{
+    const struct nagios_entry *entry = nagios_find(&nagios->by_name[NAGIOS_COMMAND], command);
+    return nagios_get(entry != NULL ? entry->value : of, "command_line");
+}
+
 bool nagios_command(struct nagios *nagios, const struct nagios_definition *host,
                     const struct nagios_definition *service, struct buf *out)
 {
-    struct command c = {.nagios = nagios, .host = host, .service = service};
+    const struct nagios_definition *of = service != NULL ? service : host;
+    struct command c = {.nagios = nagios,
+                        .host = host,
+                        .service = service,
+                        .environment = nagios_get(of, "environment"),
+                        .is_remote = nagios_is_set(of, "via_ssh")};
     struct buf text;
-    const char *check = nagios_get(service != NULL ? service : host, "check_command");
+    const char *check = nagios_get(of, "check_command");
     if (check == NULL) {
         nagios_note(nagios, place_of(&c), "left out: '%.100s' has no check_command",
-                    nagios_get(service != NULL ? service : host,
-                               service != NULL ? "service_description" : "host_name"));
+                    nagios_get(of, service != NULL ? "service_description" : "host_name"));
         return false;
     }
     split_args(&c, check);
-    const struct nagios_entry *entry = nagios_find(&nagios->by_name[NAGIOS_COMMAND], c.args[0]);
-    const char *line = entry == NULL ? NULL : nagios_get(entry->value, "command_line");
+    const char *line = nagios_command_line(nagios, of, c.args[0]);
     if (line == NULL) {
         nagios_note(nagios, place_of(&c), "left out: there is no command '%.60s'", c.args[0]);
         return false;
     }
     buf_init(&text, TEXT_MAX_BYTES);
     expand(&c, line, &text);
+    if (text.failed)
+        refuse_length(&c);
     report_unused(&c);
     if (!c.is_impossible)
         put_command(&c, buf_string(&text), out);
-    if (!c.is_impossible)
+    if (!c.is_impossible && !c.is_remote)
         put_privileges(&c, buf_string(&text), out);
     buf_close(&text);
     return !c.is_impossible;

@@ -115,6 +115,15 @@ static void take_dependency(struct nagios *nagios, const struct nagios_definitio
     }
 }
 
+/* Icinga has a dependency for each pair, so searching all services would take quadratic time. */
+static void take_pair(struct nagios *nagios, const struct nagios_definition *pair)
+{
+    const struct nagios_entry *child = nagios_find(&nagios->assignments, nagios_get(pair, "child"));
+    const struct nagios_entry *on = nagios_find(&nagios->assignments, nagios_get(pair, "parent"));
+    if (child != NULL && child->value != NULL && on != NULL && on->value != NULL)
+        hang(nagios, &pair->place, child->value, on->value);
+}
+
 void nagios_find_hangs(struct nagios *nagios)
 {
     uint32_t count = nagios->assignments.count;
@@ -126,7 +135,9 @@ void nagios_find_hangs(struct nagios *nagios)
          d = d->next) {
         if (d->is_abstract)
             continue;
-        if (is_quiet(d))
+        if (nagios->is_icinga)
+            take_pair(nagios, d);
+        else if (is_quiet(d))
             take_dependency(nagios, d, &scratch);
         else
             nagios_note(

@@ -1,9 +1,9 @@
-/* ephorctl import nagios: the files of a Nagios, and where the result goes. */
+/* ephorctl import: the files of a Nagios or an Icinga 2, and where the result goes. */
 #include "orchestrator/ctl/nagios/import.h"
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/nagios/icinga.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -23,6 +23,7 @@ enum { FILE_MAX_BYTES = 16 << 20, FILES_MAX = 20000 };
 struct import {
     struct nagios nagios;
     struct nagios_map seen; /* files, by their real paths */
+    struct icinga icinga;
 };
 
 /* ---------------------------------------------------------------- programs */
@@ -115,6 +116,22 @@ static int fail(const char *path, int error, struct errbuf *e)
     return err_set(e, ERR_IO, "%.300s: %s", path, strerror(error));
 }
 
+static int read_answers(struct import *import, const char *path, struct errbuf *e)
+{
+    static const struct file_kind kind = {.size_max = ICINGA_ANSWER_MAX,
+                                          .flags = FILE_MAY_BE_EMPTY | FILE_MAY_BE_PIPE};
+    struct buf text;
+    nagios_add(&import->nagios, &import->seen, path);
+    int err = file_read(path, &kind, &text, e);
+    if (err == ERR_OK) {
+        err = icinga_read(&import->icinga, buf_string(&text), text.size, e);
+        if (err != ERR_OK)
+            err_wrap(e, "%.300s", path);
+    }
+    file_close(&text);
+    return err;
+}
+
 /* Once, however many name it. */
 static int read_one(struct import *import, const char *path, struct errbuf *e)
 {
@@ -122,6 +139,8 @@ static int read_one(struct import *import, const char *path, struct errbuf *e)
                                           .flags = FILE_MAY_BE_EMPTY | FILE_MAY_BE_PIPE};
     char real[PATH_MAX];
     struct buf text;
+    if (import->nagios.is_icinga)
+        return read_answers(import, path, e);
     if (realpath(path, real) == NULL || access(path, R_OK) != 0)
         return fail(path, errno, e);
     if (nagios_add(&import->nagios, &import->seen, real)->count++ > 0)
@@ -129,6 +148,11 @@ static int read_one(struct import *import, const char *path, struct errbuf *e)
     if (import->seen.count > FILES_MAX)
         return err_set(e, ERR_LIMIT, "more than %d files; import them in parts", FILES_MAX);
     int err = file_read(path, &kind, &text, e);
+    if (err == ERR_OK && text_starts_with(buf_string(&text), "# Icinga objects cache file"))
+        err = err_set(e, ERR_UNSUPPORTED,
+                      "%.300s: Icinga 2 omits the arguments of plugins from this file; use "
+                      "'ephorctl import icinga'",
+                      path);
     if (err == ERR_OK) {
         charset_end_lines(text.data);
         nagios_read(&import->nagios, path, text.data, text.size);
@@ -145,17 +169,16 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 static void note_file(struct import *import, int err, const struct errbuf *e)
 {
     if (err != 0)
-        nagios_note(&import->nagios, NULL, "left out: cannot read %.500s", e->text);
+        nagios_note(&import->nagios, NULL, "%scannot read %.500s",
+                    import->nagios.is_icinga ? NAGIOS_MISSING : "left out: ", e->text);
 }
 
-/* A file; or all files *.cfg of a directory, and of those below it. */
+/* A file; or all files *.cfg (Icinga: *.json) of a directory, and of those below it. */
 static int read_path(struct import *import, const char *path, struct errbuf *e)
 {
     char *paths[] = {(char *)(uintptr_t)path, NULL};
-    struct stat status;
-    if (stat(path, &status) != 0)
-        return fail(path, errno, e);
-    if (!S_ISDIR(status.st_mode))
+    const char *wanted = import->nagios.is_icinga ? ".json" : ".cfg";
+    if (!is_directory(path))
         return read_one(import, path, e);
     FTS *tree = fts_open(paths, FTS_LOGICAL | FTS_NOCHDIR, compare_names);
     if (tree == NULL)
@@ -164,7 +187,7 @@ static int read_path(struct import *import, const char *path, struct errbuf *e)
         const char *ending = strrchr(entry->fts_name, '.');
         if (entry->fts_level > FTS_ROOTLEVEL && entry->fts_name[0] == '.')
             fts_set(tree, entry, FTS_SKIP); /* Nagios skips hidden files and folders. */
-        else if (entry->fts_info == FTS_F && ending != NULL && strcmp(ending, ".cfg") == 0)
+        else if (entry->fts_info == FTS_F && ending != NULL && strcmp(ending, wanted) == 0)
             note_file(import, read_one(import, entry->fts_path, e), e);
         else if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR)
             note_file(import, fail(entry->fts_path, entry->fts_errno, e), e);
@@ -209,51 +232,111 @@ static int write_result(const struct ctl *ctl, const struct buf *text)
     return CTL_FAILED;
 }
 
-static void report_result(const struct ctl *ctl, const struct import *import)
+static void report_notes(const struct nagios *nagios)
 {
-    const struct nagios *nagios = &import->nagios;
     struct buf notes;
     buf_init(&notes, NAGIOS_OUTPUT_MAX);
     nagios_write_summary(nagios, &notes);
-    fprintf(stderr, "Files read: %u. Written: nodes %u, checks %u, services %u.\n",
-            import->seen.count, nagios->written[0], nagios->written[1], nagios->written[2]);
     fputs(buf_string(&notes), stderr);
+    buf_close(&notes);
+}
+
+static void report_result(const struct ctl *ctl, const struct import *import)
+{
+    const struct nagios *nagios = &import->nagios;
+    if (import->seen.count > 0)
+        fprintf(stderr, "Files read: %u. ", import->seen.count);
+    fprintf(stderr, "Written: nodes %u, checks %u, services %u.\n", nagios->written[0],
+            nagios->written[1], nagios->written[2]);
+    report_notes(nagios);
+    if (nagios->written[0] == 0)
+        fputs(
+            "warning: the result monitors nothing; name nagios.cfg, or the files with hosts, too\n",
+            stderr);
     if (ctl->out != NULL)
         fprintf(stderr, "Next: ephorctl config check %s\n", ctl->out);
-    buf_close(&notes);
+}
+
+/* A collection of commands, such as that of a package of plugins, is valid without hosts. */
+static bool has_only_commands(const struct nagios *nagios)
+{
+    return nagios->first[NAGIOS_COMMAND] != NULL && nagios->first[NAGIOS_HOST] == NULL &&
+           nagios->first[NAGIOS_SERVICE] == NULL && nagios->files.count == 0;
+}
+
+/* Returns why the result must not be used, or NULL. */
+static const char *find_failure(const struct ctl *ctl, const struct nagios *nagios)
+{
+    if (nagios->written[0] == 0 && nagios->is_icinga)
+        return "found no hosts; name Icinga's API, https://HOST:5665, or its saved answers "
+               "(*.json), and use an ApiUser that may query all objects";
+    if (nagios->written[0] == 0 && !has_only_commands(nagios))
+        return "found no 'define host'; name nagios.cfg, or for Icinga 2 use "
+               "'ephorctl import icinga'";
+    if (nagios->is_incomplete && !ctl->forces)
+        return "nothing was written, because checks or their settings would be missing; fix the "
+               "causes above, or add --force to import the rest";
+    return NULL;
+}
+
+static int convert(const struct ctl *ctl, struct import *import)
+{
+    struct buf text;
+    int code = CTL_FAILED;
+    if (import->nagios.is_icinga)
+        icinga_define(&import->icinga);
+    read_named(import);
+    find_plugin_folders(&import->nagios);
+    buf_init(&text, NAGIOS_OUTPUT_MAX);
+    nagios_write(&import->nagios, &text);
+    const char *failure = text.failed
+                              ? "there is more than fits into one configuration: import it in parts"
+                              : find_failure(ctl, &import->nagios);
+    if (failure != NULL) {
+        report_notes(&import->nagios);
+        out_error("%s", failure);
+    } else {
+        code = write_result(ctl, &text);
+    }
+    if (code == CTL_OK)
+        report_result(ctl, import);
+    buf_close(&text);
+    return code;
+}
+
+static bool read_sources(const struct ctl *ctl, struct import *import)
+{
+    struct errbuf e;
+    char line[sizeof(e.text)];
+    for (int i = 1; i < ctl->operand_count; i++) {
+        const char *source = ctl->operands[i];
+        bool is_url = import->nagios.is_icinga && strstr(source, "://") != NULL;
+        int err =
+            is_url ? icinga_fetch(&import->icinga, ctl, source, &e) : read_path(import, source, &e);
+        if (err != ERR_OK) {
+            nagios_copy_line(line, sizeof(line), e.text);
+            out_error("%s%s", is_url ? "" : "read ", line);
+            return false;
+        }
+    }
+    return true;
 }
 
 int import_nagios(const struct ctl *ctl)
 {
     struct import import = {0};
-    struct buf text;
-    int code = CTL_OK;
-    if (strcmp(ctl->operands[0], "nagios") != 0) {
-        out_error("'%s' cannot be imported; nagios can", ctl->operands[0]);
+    bool is_icinga = strcmp(ctl->operands[0], "icinga") == 0;
+    if (!is_icinga && strcmp(ctl->operands[0], "nagios") != 0) {
+        out_error("'%s' cannot be imported; nagios and icinga can", ctl->operands[0]);
         return CTL_USAGE;
     }
     nagios_init(&import.nagios);
     import.nagios.find_program = find_program;
     import.nagios.needs_privileges = needs_privileges;
-    for (int i = 1; i < ctl->operand_count && code == CTL_OK; i++) {
-        struct errbuf e;
-        int err = read_path(&import, ctl->operands[i], &e);
-        if (err != 0)
-            out_error("read %s", e.text);
-        code = err != 0 ? CTL_FAILED : CTL_OK;
-    }
-    buf_init(&text, NAGIOS_OUTPUT_MAX);
-    if (code == CTL_OK) {
-        read_named(&import);
-        find_plugin_folders(&import.nagios);
-        nagios_write(&import.nagios, &text);
-        if (text.failed)
-            out_error("there is more than fits into one configuration: import it in parts");
-        code = text.failed ? CTL_FAILED : write_result(ctl, &text);
-    }
-    if (code == CTL_OK)
-        report_result(ctl, &import);
-    buf_close(&text);
+    if (is_icinga)
+        icinga_init(&import.icinga, &import.nagios);
+    int code = read_sources(ctl, &import) ? convert(ctl, &import) : CTL_FAILED;
+    icinga_close(&import.icinga);
     nagios_map_close(&import.seen);
     nagios_close(&import.nagios);
     return code;

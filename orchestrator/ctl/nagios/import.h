@@ -16,6 +16,8 @@
  *   nagios_check         intervals, and passive checks           check.c
  *   nagios_write         all of that, and the result             write.c
  *
+ * icinga.h is a second source of definitions.
+ *
  * What is left out or changed becomes a note; the same note is kept once, and counted. */
 #ifndef CTL_NAGIOS_IMPORT_H
 #define CTL_NAGIOS_IMPORT_H
@@ -38,6 +40,12 @@ enum {
     NAGIOS_NOTES_MAX = 1000,  /* different ones */
     NAGIOS_OUTPUT_MAX = 64 << 20,
 };
+
+/* In a list, this precedes each name that may contain commas and blanks. */
+#define NAGIOS_LITERAL "\037"
+
+/* A note that begins with this makes the import fail, unless it is forced. */
+#define NAGIOS_MISSING "missing: "
 
 /* Keys in the order in which they came, found by name. */
 struct nagios_entry {
@@ -79,6 +87,7 @@ struct nagios_place {
 
 struct nagios_setting {
     const char *name, *value;
+    bool is_literal; /* "null" and "+" have no special meaning. */
     struct nagios_setting *next;
 };
 
@@ -88,6 +97,8 @@ struct nagios_definition {
     struct nagios_setting *first;
     const char *name;     /* as a template; NULL: it is none */
     bool is_abstract;     /* register 0 */
+    bool lacks_check;     /* Its check cannot be imported, and a note says why. */
+    double timeout_s;     /* Unless it is 0, this replaces the global timeout. */
     uint8_t phase;        /* of what is worked out when it is needed: 0, 1 at it, 2 done */
     uint32_t order;       /* of a host: among the hosts; likewise of others with names */
     const char *slug;     /* of a host: the name of its node */
@@ -142,6 +153,8 @@ struct nagios_recipient {
 
 struct nagios {
     struct arena arena;
+    bool is_icinga;     /* The definitions come from Icinga 2, whose names are never patterns. */
+    bool is_incomplete; /* Checks, or parts of them, are missing. */
     const char *users[NAGIOS_USERS_MAX + 1]; /* $USERn$; NULL: not set */
     double interval_length_s;
     const char *date_format;            /* of $SHORTDATETIME$, for date(1) in a shell */
@@ -188,6 +201,25 @@ void nagios_write_notes(const struct nagios *nagios, const char *prefix, struct 
 void nagios_write_summary(const struct nagios *nagios, struct buf *out);
 
 /* ---- between the files above */
+
+/* Appends a definition without settings. */
+struct nagios_definition *nagios_define(struct nagios *nagios, enum nagios_type type,
+                                        const struct nagios_place *at);
+
+/* Copies the name and the value. Hosts and services can thus have settings that Nagios lacks: their
+ * own command_line, an environment (a command line that precedes it), and via_ssh. */
+void nagios_set_literal(struct nagios *nagios, struct nagios_definition *definition,
+                        const char *name, const char *value);
+
+/* Returns the command_line of the named command, else that of the host or service, or NULL. */
+const char *nagios_command_line(const struct nagios *nagios, const struct nagios_definition *of,
+                                const char *command);
+
+/* Copies any text as one printable line. */
+void nagios_copy_line(char *line, size_t size, const char *text);
+
+/* Returns the label that the members of a group have. */
+const char *nagios_group_label(struct nagios *nagios, const char *group);
 
 /* The entry of that key, new or not; the key is copied. */
 struct nagios_entry *nagios_add(struct nagios *nagios, struct nagios_map *map, const char *key);

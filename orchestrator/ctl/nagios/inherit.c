@@ -33,6 +33,8 @@ static bool adds(const struct nagios_setting *setting)
 const char *nagios_get(const struct nagios_definition *definition, const char *name)
 {
     const struct nagios_setting *setting = find_setting(definition, name);
+    if (setting != NULL && setting->is_literal)
+        return setting->value;
     if (setting == NULL || strcmp(setting->value, "null") == 0)
         return NULL;
     return setting->value + adds(setting);
@@ -57,6 +59,12 @@ bool nagios_is_on(const struct nagios_definition *definition, const char *name, 
 
 bool nagios_next_name(const char **list, char *name, size_t size)
 {
+    if (*list != NULL && text_starts_with(*list, NAGIOS_LITERAL)) {
+        size_t length = strcspn(++*list, NAGIOS_LITERAL);
+        text_format(name, size, "%.*s", (int)length, *list);
+        *list += length;
+        return true;
+    }
     while (*list != NULL) {
         const char *at = *list + strspn(*list, " \t");
         size_t length = strcspn(at, ",");
@@ -79,7 +87,7 @@ static void take_setting(struct nagios *nagios, struct nagios_definition *to,
     struct nagios_setting *own = find_setting(to, from->name);
     if (own == NULL) {
         own = conf_arena_take(&nagios->arena, sizeof(*own));
-        *own = (struct nagios_setting){from->name, from->value, to->first};
+        *own = (struct nagios_setting){.name = from->name, .value = from->value, .next = to->first};
         to->first = own;
     } else if (adds(own) && strcmp(from->value, "null") != 0) {
         if (strlen(own->value) + strlen(from->value) > NAGIOS_VALUE_MAX)

@@ -9,7 +9,7 @@ void nagios_pattern_open(struct nagios *nagios, const struct nagios_place *at, c
                          bool is_regexp, struct nagios_pattern *pattern)
 {
     pattern->name = name;
-    pattern->is_all = strcmp(name, "*") == 0;
+    pattern->is_all = !nagios->is_icinga && strcmp(name, "*") == 0;
     pattern->is_regexp = false;
     if (pattern->is_all || !nagios->has_regexps ||
         !(is_regexp || nagios->has_only_regexps || strpbrk(name, "*?+") != NULL ||
@@ -52,7 +52,7 @@ static bool begin_name(struct nagios *nagios, struct nagios_match *match)
         return false;
     nagios_pattern_open(nagios, &match->at->place, match->name,
                         was_regexp && is_sticky(match->type), pattern);
-    match->is_out = match->name[0] == '!' && !pattern->is_regexp;
+    match->is_out = match->name[0] == '!' && !pattern->is_regexp && !nagios->is_icinga;
     match->has_any = false;
     match->next = pattern->is_regexp || pattern->is_all
                       ? map->first

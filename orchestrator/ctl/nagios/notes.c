@@ -79,14 +79,34 @@ void nagios_close(struct nagios *nagios)
 
 /* ---------------------------------------------------------------- notes */
 
+enum sort { CHANGED = 1, LEFT_OUT = 2, MISSING = 4 };
+
+static enum sort sort_of(const char *note)
+{
+    if (text_starts_with(note, NAGIOS_MISSING))
+        return MISSING;
+    return text_starts_with(note, "left out: ") ? LEFT_OUT : CHANGED;
+}
+
+void nagios_copy_line(char *line, size_t size, const char *text)
+{
+    text_sanitize(line, size, text, strlen(text));
+    while ((line = strchr(line, '\n')) != NULL)
+        *line = ' ';
+}
+
 __attribute__((format(printf, 4, 0))) static void add_note(struct nagios *nagios,
                                                            struct nagios_map *notes,
                                                            const struct nagios_place *at,
                                                            const char *fmt, va_list args)
 {
-    char text[512];
-    vsnprintf(text, sizeof(text), fmt, args);
-    if (notes->count >= NAGIOS_NOTES_MAX && nagios_find(notes, text) == NULL)
+    char raw[512], text[512];
+    vsnprintf(raw, sizeof(raw), fmt, args);
+    nagios_copy_line(text, sizeof(text), raw);
+    enum sort sort = sort_of(text);
+    nagios->is_incomplete |= sort == MISSING;
+    /* Graver notes have a higher limit, so that the others cannot displace them. */
+    if (notes->count >= NAGIOS_NOTES_MAX * (uint32_t)sort && nagios_find(notes, text) == NULL)
         snprintf(text, sizeof(text), "more of other kinds");
     struct nagios_entry *entry = nagios_add(nagios, notes, text);
     if (entry->count++ > 0 || at == NULL)
@@ -111,8 +131,6 @@ void nagios_hint(struct nagios *nagios, const struct nagios_place *at, const cha
     va_end(args);
 }
 
-enum { LEFT_OUT = 1, CHANGED = 2 };
-
 /* max: of each sort, and then how many more there are. */
 static void tell(const struct nagios_map *notes, int sorts, const char *prefix, uint32_t max,
                  struct buf *out)
@@ -120,7 +138,7 @@ static void tell(const struct nagios_map *notes, int sorts, const char *prefix, 
     uint32_t count = 0;
     for (const struct nagios_entry *note = notes->first; note != NULL; note = note->next) {
         const struct nagios_place *place = note->value;
-        int sort = text_starts_with(note->key, "left out: ") ? LEFT_OUT : CHANGED;
+        int sort = (int)sort_of(note->key);
         if ((sorts & sort) == 0 || count++ >= max)
             continue;
         buf_format(out, "%s%5u x %s", prefix, note->count, note->key);
@@ -136,9 +154,10 @@ static void tell(const struct nagios_map *notes, int sorts, const char *prefix, 
 
 void nagios_write_notes(const struct nagios *nagios, const char *prefix, struct buf *out)
 {
-    tell(&nagios->notes, LEFT_OUT, prefix, NAGIOS_NOTES_MAX + 1, out);
-    tell(&nagios->notes, CHANGED, prefix, NAGIOS_NOTES_MAX + 1, out);
-    tell(&nagios->hints, LEFT_OUT | CHANGED, prefix, NAGIOS_NOTES_MAX + 1, out);
+    tell(&nagios->notes, MISSING, prefix, UINT32_MAX, out);
+    tell(&nagios->notes, LEFT_OUT, prefix, UINT32_MAX, out);
+    tell(&nagios->notes, CHANGED, prefix, UINT32_MAX, out);
+    tell(&nagios->hints, LEFT_OUT | CHANGED, prefix, UINT32_MAX, out);
 }
 
 void nagios_write_summary(const struct nagios *nagios, struct buf *out)
@@ -146,6 +165,7 @@ void nagios_write_summary(const struct nagios *nagios, struct buf *out)
     struct buf text;
     uint32_t services = nagios->assignments.count;
     buf_init(&text, NAGIOS_OUTPUT_MAX);
+    tell(&nagios->notes, MISSING, "", SUMMARY_MAX, &text);
     tell(&nagios->notes, LEFT_OUT, "", SUMMARY_MAX, &text);
     if (services > nagios->written[2])
         buf_format(out, "Left out, with %u of %u services:\n", services - nagios->written[2],
@@ -244,4 +264,12 @@ const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, co
         if (entry->count++ == 0)
             return entry->key;
     }
+}
+
+const char *nagios_group_label(struct nagios *nagios, const char *group)
+{
+    struct nagios_entry *entry = nagios_add(nagios, &nagios->groups, group);
+    if (entry->value == NULL)
+        entry->value = (void *)(uintptr_t)nagios_take_name(nagios, &nagios->labels, group);
+    return entry->value;
 }

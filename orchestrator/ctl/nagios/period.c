@@ -56,11 +56,12 @@ static void add_ranges(struct nagios *nagios, const struct nagios_definition *of
         } else if (from > to) {
             fill(week->is_in[day], from, DAY_MINUTES);
             fill(week->is_in[(day + 1) % DAYS], 0, to);
-            nagios_note(
-                nagios, &of->place,
-                "time period '%.60s': %.*s continues after midnight here; Nagios never matches "
-                "it",
-                nagios_get(of, "timeperiod_name"), size, list);
+            if (!nagios->is_icinga)
+                nagios_note(
+                    nagios, &of->place,
+                    "time period '%.60s': %.*s continues after midnight here; Nagios never matches "
+                    "it",
+                    nagios_get(of, "timeperiod_name"), size, list);
         } else {
             fill(week->is_in[day], from, to);
         }

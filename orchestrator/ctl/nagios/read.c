@@ -92,6 +92,21 @@ static enum nagios_type type_of(const char *word)
     return NAGIOS_NONE;
 }
 
+struct nagios_definition *nagios_define(struct nagios *nagios, enum nagios_type type,
+                                        const struct nagios_place *at)
+{
+    struct nagios_definition *fresh = conf_arena_take(&nagios->arena, sizeof(*fresh));
+    fresh->place = *at;
+    fresh->type = type;
+    if (nagios->first[type] == NULL)
+        nagios->first[type] = fresh;
+    else
+        nagios->last[type]->next = fresh;
+    nagios->last[type] = fresh;
+    nagios->definition_count++;
+    return fresh;
+}
+
 /* Behind "define". */
 static void begin_definition(struct reader *reader, char *text)
 {
@@ -114,16 +129,7 @@ static void begin_definition(struct reader *reader, char *text)
         return;
     }
     reader->is_skipping = false;
-    struct nagios_definition *fresh = conf_arena_take(&nagios->arena, sizeof(*fresh));
-    fresh->place = reader->place;
-    fresh->type = type;
-    if (nagios->first[type] == NULL)
-        nagios->first[type] = fresh;
-    else
-        nagios->last[type]->next = fresh;
-    nagios->last[type] = fresh;
-    nagios->definition_count++;
-    reader->definition = fresh;
+    reader->definition = nagios_define(nagios, type, &reader->place);
 }
 
 /* Names that mean the same. */
@@ -180,6 +186,26 @@ static bool is_added_up(const struct nagios_definition *definition, const char *
                          name);
 }
 
+static struct nagios_setting *store(struct nagios *nagios, struct nagios_definition *definition,
+                                    const char *name, const char *value)
+{
+    struct nagios_setting **at = &definition->first;
+    while (*at != NULL && strcmp((*at)->name, name) != 0)
+        at = &(*at)->next;
+    if (*at == NULL) {
+        *at = conf_arena_take(&nagios->arena, sizeof(**at));
+        (*at)->name = conf_arena_text(&nagios->arena, name);
+    }
+    (*at)->value = conf_arena_text(&nagios->arena, value);
+    return *at;
+}
+
+void nagios_set_literal(struct nagios *nagios, struct nagios_definition *definition,
+                        const char *name, const char *value)
+{
+    store(nagios, definition, name, value)->is_literal = true;
+}
+
 static void set(struct nagios *nagios, struct nagios_definition *definition, const char *name,
                 const char *value)
 {
@@ -193,14 +219,7 @@ static void set(struct nagios *nagios, struct nagios_definition *definition, con
     }
     if (before != NULL)
         value = conf_arena_format(&nagios->arena, "%s,%s", before, value);
-    struct nagios_setting **at = &definition->first;
-    while (*at != NULL && strcmp((*at)->name, name) != 0)
-        at = &(*at)->next;
-    if (*at == NULL) {
-        *at = conf_arena_take(&nagios->arena, sizeof(**at));
-        (*at)->name = conf_arena_text(&nagios->arena, name);
-    }
-    (*at)->value = conf_arena_text(&nagios->arena, value);
+    store(nagios, definition, name, value);
 }
 
 /* "day 1 - 5 00:00-24:00": a date has blanks, and goes up to the first time. */

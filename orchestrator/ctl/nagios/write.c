@@ -48,6 +48,8 @@ static const char *add_check(struct writer *w, const struct nagios_definition *h
     const struct nagios_definition *of = service != NULL ? service : host;
     struct nagios_entry *entry = NULL;
     struct buf body;
+    if (of->lacks_check)
+        return NULL;
     buf_init(&body, BODY_MAX_BYTES);
     if (nagios_check(w->nagios, host, service, &body)) {
         if (w->bodies.count < CHECKS_MAX)
@@ -60,6 +62,7 @@ static const char *add_check(struct writer *w, const struct nagios_definition *h
             entry->value = (void *)(uintptr_t)write_check(w, of, entry->key);
     }
     buf_close(&body);
+    w->nagios->is_incomplete |= entry == NULL && w->nagios->is_icinga;
     return entry == NULL ? NULL : entry->value;
 }
 
@@ -101,11 +104,8 @@ static void name_host(struct writer *w, struct nagios_definition *host)
 
 static void put_group(struct nagios *nagios, const char *group, uint32_t *count, struct buf *out)
 {
-    struct nagios_entry *entry = nagios_add(nagios, &nagios->groups, group);
-    if (entry->value == NULL)
-        entry->value = (void *)(uintptr_t)nagios_take_name(nagios, &nagios->labels, group);
     char label[NAME_SIZE + 10];
-    text_format(label, sizeof(label), " %s = true;", (const char *)entry->value);
+    text_format(label, sizeof(label), " %s = true;", nagios_group_label(nagios, group));
     if (strstr(buf_string(out), label) != NULL)
         return;
     if ((*count)++ < LABELS_MAX)
@@ -138,6 +138,14 @@ static void put_labels(struct nagios *nagios, struct nagios_definition *host,
     buf_close(&labels);
 }
 
+static bool needs_ssh(const struct nagios_definition *host)
+{
+    const struct nagios_assignment *a = host->services;
+    while (a != NULL && !nagios_is_set(a->service, "via_ssh"))
+        a = a->next_on_host;
+    return a != NULL || nagios_is_set(host, "via_ssh");
+}
+
 static void write_host(struct writer *w, struct nagios_definition *host)
 {
     struct buf *out = &w->nodes_text;
@@ -146,8 +154,9 @@ static void write_host(struct writer *w, struct nagios_definition *host)
     bool has_check = way == NAGIOS_WAY_TOLD ||
                      (way == NAGIOS_WAY_ASKED && nagios_get(host, "check_command") != NULL);
     const char *check = has_check ? add_check(w, host, NULL) : NULL;
-    buf_format(out, "  # %s, from %s:%u\n  %s : { address = \"%s\"; transport = \"none\";", name,
-               host->place.file, host->place.line, host->slug, host->address);
+    buf_format(out, "  # %s, from %s:%u\n  %s : { address = \"%s\"; transport = \"%s\";", name,
+               host->place.file, host->place.line, host->slug, host->address,
+               needs_ssh(host) ? "ssh" : "none");
     if (strcmp(name, host->slug) != 0 && strlen(name) <= ALIAS_MAX) {
         buf_text(out, " alias = ");
         buf_quote(out, name);
@@ -210,10 +219,8 @@ static void write_service(struct writer *w, const struct nagios_assignment *a)
 /* ---------------------------------------------------------------- the file */
 
 static const char head[] =
-    "# Made by ephorctl import nagios.\n"
     "# Ephor only monitors these services (mode) and nodes (transport), and acts on them when you\n"
-    "# configure it, see ephor.conf(5). The end of this file lists what was left out or changed.\n"
-    "name = \"nagios\";\n";
+    "# configure it, see ephor.conf(5). The end of this file lists what was left out or changed.\n";
 
 void nagios_write(struct nagios *nagios, struct buf *out)
 {
@@ -243,7 +250,8 @@ void nagios_write(struct nagios *nagios, struct buf *out)
                        nagios_get(a->service, "service_description"),
                        nagios_get(a->host, "host_name"), a->service->place.file,
                        a->service->place.line);
-    buf_text(out, head);
+    const char *source = nagios->is_icinga ? "icinga" : "nagios";
+    buf_format(out, "# Made by ephorctl import %s.\n%sname = \"%s\";\n", source, head, source);
     for (size_t i = 0; i < 3; i++)
         buf_format(out, "\n%s : {\n%s};\n", titles[i], buf_string(texts[i]));
     nagios_put_receivers(nagios, out);

@@ -33,6 +33,11 @@ static const char *advice(int errno_value)
     return "";
 }
 
+static const char *product_of(const struct call *call)
+{
+    return call->server->product != NULL ? call->server->product : "ephord";
+}
+
 static int no_connection(const struct call *call, struct errbuf *e)
 {
     long os_errno = 0;
@@ -40,9 +45,9 @@ static int no_connection(const struct call *call, struct errbuf *e)
     int err = os_errno == ENOENT                                                 ? ERR_NOT_FOUND
               : os_errno == ECONNREFUSED || api_is_remote(call->server->address) ? ERR_REFUSED
                                                                                  : ERR_DENIED;
-    return err_set(e, err, "cannot reach ephord at %s: %s%s", call->server->address,
+    return err_set(e, err, "cannot reach %s at %s: %s%s", product_of(call), call->server->address,
                    os_errno == 0 ? "no connection" : strerror((int)os_errno),
-                   advice((int)os_errno));
+                   call->server->product == NULL ? advice((int)os_errno) : "");
 }
 
 /* The words for a call that got no answer. */
@@ -52,10 +57,11 @@ static int no_answer(const struct call *call, CURLcode code, struct errbuf *e)
     if (code == CURLE_COULDNT_CONNECT)
         return no_connection(call, e);
     if (code == CURLE_COULDNT_RESOLVE_HOST)
-        return err_set(e, ERR_NOT_FOUND, "cannot reach ephord at %s: %s", call->server->address,
-                       why);
+        return err_set(e, ERR_NOT_FOUND, "cannot reach %s at %s: %s", product_of(call),
+                       call->server->address, why);
     if (code == CURLE_OPERATION_TIMEDOUT)
-        return err_set(e, ERR_TIMEOUT, "ephord at %s does not answer", call->server->address);
+        return err_set(e, ERR_TIMEOUT, "%s at %s does not answer", product_of(call),
+                       call->server->address);
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         return err_set(e, ERR_DENIED,
                        "the identity of %s cannot be verified: %s; pass the CA that signed its "
@@ -64,7 +70,7 @@ static int no_answer(const struct call *call, CURLcode code, struct errbuf *e)
     if (code == CURLE_SSL_CACERT_BADFILE)
         return err_set(e, ERR_INVALID, "'%s' is not a file with certificates",
                        call->server->ca_file);
-    return err_set(e, ERR_PROTOCOL, "ephord at %s: %s", call->server->address, why);
+    return err_set(e, ERR_PROTOCOL, "%s at %s: %s", product_of(call), call->server->address, why);
 }
 
 static void add_header(struct call *call, const char *header)
@@ -83,6 +89,8 @@ static void secure(struct call *call)
     curl_easy_setopt(call->curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     if (call->server->ca_file != NULL)
         curl_easy_setopt(call->curl, CURLOPT_CAINFO, call->server->ca_file);
+    curl_easy_setopt(call->curl, CURLOPT_USERNAME, call->server->user);
+    curl_easy_setopt(call->curl, CURLOPT_PASSWORD, call->server->password);
     if (call->server->token != NULL &&
         text_format(header, sizeof(header), "Authorization: Bearer %s", call->server->token))
         add_header(call, header);
@@ -144,7 +152,7 @@ int api_call_server(const struct api_server *server, const char *path, const cha
 {
     struct call call;
     long status = 0;
-    buf_init(&answer->body, API_BODY_MAX);
+    buf_init(&answer->body, server->body_max > 0 ? server->body_max : API_BODY_MAX);
     int err = open_call(&call, server, path, e);
     if (err != ERR_OK)
         return err;
@@ -157,6 +165,9 @@ int api_call_server(const struct api_server *server, const char *path, const cha
     }
     CURLcode code = perform(&call);
     err = code == CURLE_OK ? ERR_OK : no_answer(&call, code, e);
+    if (answer->body.failed)
+        err = err_set(e, ERR_PROTOCOL, "the answer of %s is larger than %zu MiB", server->address,
+                      answer->body.size_max >> 20);
     curl_easy_getinfo(call.curl, CURLINFO_RESPONSE_CODE, &status);
     answer->status = (uint32_t)status;
     close_call(&call);

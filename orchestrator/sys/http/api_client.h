@@ -22,6 +22,9 @@ struct api_server {
     const char *address; /* as socket_path */
     const char *ca_file; /* who signs its certificate; NULL: those whom this machine trusts */
     const char *token;   /* NULL: none */
+    /* The API of another product has a name for messages, a basic login and its own limit. */
+    const char *product, *user, *password;
+    size_t body_max;
 };
 
 /* GET path, or POST body to it if body is not NULL. 0 when there is an answer of any status; it is
