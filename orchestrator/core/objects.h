@@ -198,6 +198,7 @@ struct node {
         uint8_t fence_rule;     /* enum rule: why fencing has not begun, as the journal says */
         uint64_t fence_order;   /* of the running attempt */
         uint64_t boot;          /* a digest of its last known boot_id; 0: unknown */
+        uint64_t former_boot;   /* the one before that; 0: unknown */
         int64_t fence_ms;       /* when to decide again; with FENCE_DONE, since when it is off */
         uint32_t fence_tries;   /* that have failed in a row */
         char fence_author[NAME_SIZE]; /* who has asked for the running attempt, or "" */

@@ -303,6 +303,25 @@ static void reach_n1(uint32_t controller, uint64_t boot)
                                            .boot = boot}});
 }
 
+TEST(test_rule_23_a_late_report_of_an_earlier_boot_is_no_restart, .rows = 2)
+{
+    open_settled();
+    for (uint64_t boot = 1; boot <= 3; boot++)
+        reach_n1(1, boot);
+    lose_n1();
+    bench_wait(&b, 5000);
+    bench_take(&b, (struct fact){.kind = FACT_REACH,
+                                 .reach = {.controller = 1,
+                                           .node = "n1",
+                                           .reachable = _i == 0,
+                                           .text = "",
+                                           .frozen = "",
+                                           .boot = _i == 0 ? 2 : 1}});
+    ck_assert_int_eq(n1()->fence, FENCE_RUNNING);
+    reach_n1(1, 3);
+    ck_assert_int_eq(n1()->fence, FENCE_RUNNING);
+}
+
 /* Its agent may say so later than the node, and a new leader would switch it off once more. */
 TEST(test_rule_23_a_node_that_restarted_was_off, .rows = 3)
 {

@@ -511,13 +511,20 @@ bool fence_outcome(struct core *core, const struct fact *f, struct effects *effe
 
 /* A node that restarts while it is being switched off was off: its agent may come back later than
  * the node, and another leader would switch it off once more. */
-void fence_note_boot(struct core *core, int32_t i, uint64_t boot, struct effects *effects)
+void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct effects *effects)
 {
     struct node *node = core_node(core, i);
-    if (node->fence == FENCE_RUNNING && node->boot != 0 && node->boot != boot)
+    uint64_t boot = f->reach.boot;
+    /* A controller that has lost the node, or whose report is late, may name an earlier boot. */
+    bool is_old = core->rules >= RULES_ALONE && (!f->reach.reachable || boot == node->former_boot);
+    bool is_new = node->boot != 0 && node->boot != boot && !is_old;
+    if (node->fence == FENCE_RUNNING && is_new)
         end_well(core, i, "it has restarted", effects);
     parting_note_boot(core, i, boot, effects);
-    node->boot = boot;
+    if (is_new && core->rules >= RULES_ALONE)
+        node->former_boot = node->boot;
+    if (is_new || node->boot == 0)
+        node->boot = boot;
 }
 
 void fence_came_back(struct core *core, int32_t i, struct effects *effects)

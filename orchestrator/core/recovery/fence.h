@@ -48,8 +48,9 @@ void fence_request(struct core *core, const struct fact *fact, struct effects *e
 /* Its stop on the node that it leaves is not confirmed: is that node switched off? */
 bool fence_is_worth(const struct core *core, const struct service *service);
 
-/* A controller reached the node, which runs with this boot id. */
-void fence_note_boot(struct core *core, int32_t node, uint64_t boot, struct effects *effects);
+/* A report about the reach of the node has a boot id. */
+void fence_note_boot(struct core *core, int32_t node, const struct fact *reach,
+                     struct effects *effects);
 
 /* The node answers again. */
 void fence_came_back(struct core *core, int32_t node, struct effects *effects);

@@ -89,6 +89,8 @@ struct visit snapshot_visit_restraint(struct visit v, struct core *core)
         visit_service(&v, core, core_service(core, i));
     for (int32_t i = 0; i < core_vip_count(core); i++)
         visit_bool(&v, &core_vip(core, i)->has_moved_for_check);
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        visit_u64(&v, &core_node(core, i)->former_boot);
     visit_parting(&v, core);
     return v;
 }

@@ -373,7 +373,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     if (is_told && !controllers_have_seat(seat, effects))
         return;
     if (core->rules >= RULES_SAFE && f->reach.boot != 0)
-        fence_note_boot(core, i, f->reach.boot, effects);
+        fence_note_boot(core, i, f, effects);
     if (is_told) /* after what a boot means: nobody reached it then */
         note_login(core, i, seat, reach);
     core_mark_to_diagnose(core, core_node(core, i));
