@@ -111,7 +111,7 @@ lacks_ec2_aliases() { # ADDR DEV
 can_hold() { # ADDR DEV
     allowed_address "$1" "$2" && can_use_device "$2" || return 1
     [ -n "$foreign" ] || list_foreign
-    why="$1 is there, and Ephor did not put it there"
+    why="$1 is there, and Ephor did not put it there" # The controller recognizes these words.
     case $1 in
     fe[89ab]?:*) case $foreign in *" $1@$2 "*) return 1 ;; esac ;; # Other links may have it, too.
     *) case $foreign in *" $1@"*) return 1 ;; esac ;;

@@ -11,6 +11,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/positions.h"
+#include "orchestrator/actor/probes.h"
 #include "orchestrator/actor/providers/providers.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
@@ -277,6 +278,7 @@ static void on_beat(void *data)
     local_programs_run(actor);
     providers_run(actor);
     nodes_report_repairs(actor);
+    probes_run(actor);
     readiness_run(actor);
     remote_checks_run(actor);
     roll_commands_run(actor);

@@ -57,6 +57,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/providers/providers.h \
 	orchestrator/actor/positions.c \
 	orchestrator/actor/positions.h \
+	orchestrator/actor/probes.c orchestrator/actor/probes.h \
 	orchestrator/actor/verify.c \
 	orchestrator/actor/verify.h \
 	orchestrator/actor/member_warnings.c orchestrator/actor/member_warnings.h \

@@ -24,6 +24,8 @@ struct inquiry { /* of questions to one node, whether its members are ready */
     bool has_warning;      /* A warning is confirmed, and may stay for good. */
     bool is_amiss;         /* some member was not ready */
     bool is_refused;       /* the node's gate is too old for it, and that was said */
+    bool is_hastened;      /* A probe waits for it. */
+    bool was_complete;     /* One has covered all members, under this policy and in this session. */
 };
 
 struct remote_checks { /* checks on one node */

@@ -72,6 +72,8 @@ struct pending_order { /* an order of the newest list, and what was done about i
     char output[TEXT_SIZE]; /* last line of the command's output */
     /* HOLD, RELEASE: who else is to be told of the address; NULL: nobody */
     struct provider *provider;
+    Ephor__Check *monitor; /* PROBE: a copy of the check that was asked */
+    bool is_promotable;    /* PROBE: only a promoted instance is active */
 };
 
 /* All that is pending now; what was pending before and is not any more ends, or is cancelled. */

@@ -5,6 +5,7 @@
 #include "orchestrator/actor/commands.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/probes.h"
 #include "orchestrator/actor/providers/providers.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"
@@ -21,6 +22,7 @@ static void free_pending(struct pending_order *pending)
     pending->is_reported = true; /* nobody awaits it any more */
     command_cancel(pending);
     program_cancel(pending);
+    probe_cancel(pending);
     provider_forget(pending);
     ephor__order__free_unpacked(pending->order, NULL);
     free(pending);
@@ -213,6 +215,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         lease_channel_upgrade(node);
     lease_sender_beat_all(actor);
     commands_run(actor);
+    probes_run(actor);
     local_programs_run(actor);
     providers_run(actor);
 }

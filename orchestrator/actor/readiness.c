@@ -77,6 +77,8 @@ static void report_findings(struct actor_node *node)
         ephor__service__free_unpacked(service, NULL);
         if (finding->text != NULL)
             member->text = finding->text;
+        member->has_address =
+            strstr(member->text, " is there, and Ephor did not put it there") != NULL;
         member->of_setup = finding->is_of_setup;
         if (actor->rules >= RULES_ALONE)
             member->warning = member_warning_report(finding, &warnings[ready.n_members]);
@@ -100,6 +102,8 @@ static void end_inquiry(struct actor_node *node)
     verify_end(node->inquiry.verify);
     node->inquiry.verify = NULL;
     node->inquiry.is_open = false;
+    node->inquiry.was_complete |=
+        node->inquiry.is_refused || node->inquiry.member == node->actor->member_count;
     node->inquiry.due_ms = now_mono_ms() + node_splay(node, wait_ms);
     report_findings(node);
 }
@@ -281,19 +285,40 @@ void readiness_restart(struct actor *actor)
         actor->findings[i].is_known = false;
 }
 
+size_t readiness_find_member(const struct actor_node *node, const char *name)
+{
+    size_t i = next_member(node, 0);
+    for (; i < node->actor->member_count; i = next_member(node, i + 1)) {
+        Ephor__Service *service = actor_service_of(node->actor, i);
+        bool is_it = strcmp(service->name, name) == 0;
+        ephor__service__free_unpacked(service, NULL);
+        if (is_it)
+            break;
+    }
+    return i;
+}
+
+bool readiness_hasten(struct actor_node *node)
+{
+    struct inquiry *inquiry = &node->inquiry;
+    int64_t soon_ms = now_mono_ms() + (inquiry->is_hastened ? FIRST_MS : 0);
+    if (!inquiry->was_complete && !inquiry->is_open &&
+        (inquiry->due_ms == 0 || inquiry->due_ms > soon_ms))
+        inquiry->due_ms = soon_ms;
+    inquiry->is_hastened = true;
+    return inquiry->was_complete && !outbox_has_ready(node->actor, node->name);
+}
+
 void readiness_decline(struct actor *actor, const struct pending_order *start, const char *why)
 {
     struct actor_node *node = actor_find_node(actor, start->node);
     if (node == NULL)
         return;
     readiness_cancel(node); /* what is under way does not ask the agent */
-    for (size_t i = next_member(node, 0); i < actor->member_count; i = next_member(node, i + 1)) {
-        Ephor__Service *service = actor_service_of(actor, i);
-        if (strcmp(service->name, start->service) == 0) {
-            note(&actor->findings[i], why, false);
-            actor->findings[i].is_declined = true;
-        }
-        ephor__service__free_unpacked(service, NULL);
+    size_t member = readiness_find_member(node, start->service);
+    if (member < actor->member_count) {
+        note(&actor->findings[member], why, false);
+        actor->findings[member].is_declined = true;
     }
     report_findings(node);
 }

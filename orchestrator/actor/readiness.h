@@ -28,6 +28,12 @@ void readiness_restart(struct actor *actor); /* this controller leads from now o
 void readiness_run(struct actor *actor);     /* go on with what is due */
 void readiness_cancel(struct actor_node *node);
 
+/* Returns whether the log has the readiness of all members of the node; if not, it is asked soon.
+ */
+bool readiness_hasten(struct actor_node *node);
+size_t readiness_find_member(const struct actor_node *node,
+                             const char *service); /* or member_count */
+
 /* The resource agent of this member did not start it, and another try would change nothing. */
 void readiness_decline(struct actor *actor, const struct pending_order *start, const char *why);
 

@@ -6,10 +6,15 @@
 
 enum ocf_status { /* those by which something is decided */
                   OCF_DONE = 0,
+                  OCF_FAILED = 1,
+                  OCF_INVALID_PARAMETER = 2,
                   OCF_NOT_INSTALLED = 5,
                   OCF_NOT_CONFIGURED = 6,
                   OCF_NOT_RUNNING = 7,
                   OCF_PROMOTED = 8,
+                  OCF_PROMOTED_FAILED = 9,
+                  OCF_DEGRADED = 190,
+                  OCF_PROMOTED_DEGRADED = 191,
 };
 
 /* "not installed"; NULL: no agent says this. */

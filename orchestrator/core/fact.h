@@ -89,6 +89,7 @@ struct member_ready { /* of the member of this service on one node, as that node
     const char *service;
     const char *text;    /* why it could not take over; "": it could */
     bool is_of_setup;    /* the text is what replication.verify has found */
+    bool has_address;    /* See struct member_probe. */
     bool is_hint;        /* See struct member_more for these two. */
     const char *warning; /* NULL: It is unchanged. */
 };

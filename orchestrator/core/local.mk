@@ -27,6 +27,9 @@ libcore_a_SOURCES = \
 	orchestrator/core/recovery/recovery.c orchestrator/core/recovery/recovery.h \
 	orchestrator/core/recovery/restart.c orchestrator/core/recovery/restart.h \
 	orchestrator/core/recovery/spread.c orchestrator/core/recovery/spread.h \
+	orchestrator/core/recovery/probe.c orchestrator/core/recovery/probe.h \
+	orchestrator/core/rules/instances.c orchestrator/core/rules/instances.h \
+	orchestrator/core/verdicts/service_state.c orchestrator/core/verdicts/service_state.h \
 	orchestrator/core/recovery/unconfirmed_stop.c orchestrator/core/recovery/unconfirmed_stop.h \
 	orchestrator/core/replication/position.c orchestrator/core/replication/position.h \
 	orchestrator/core/replication/promotion.c orchestrator/core/replication/promotion.h \

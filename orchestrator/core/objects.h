@@ -81,6 +81,7 @@ struct check {
         bool confirm;         /* The results of several controllers are added up for `fall`. */
         bool asks_holder : 1; /* It asks which machine answers for a VIP. */
         bool is_ping : 1;
+        bool is_of_host : 1;     /* It passes whether or not a service runs. */
         bool auto_observers : 1; /* Observers get a share of it, without a vote. */
     });
     STRUCT_GROUP(
@@ -250,7 +251,33 @@ struct member {
     int32_t checks, next_on_node; /* scratch */
 };
 
+enum instance_state { /* Is a member active although Ephor has not made it so? See recovery/probe.h.
+                       */
+                      INSTANCE_UNPROBED,
+                      INSTANCE_ABSENT,
+                      INSTANCE_FOUND,
+                      INSTANCE_POSSIBLE, /* Only a stop makes it certain that it is not. */
+                      INSTANCE_MANAGED,  /* Ephor has started or stopped it, and its checks may lag
+                                            behind  that. */
+};
+
+enum monitor { MONITOR_UNASKED, MONITOR_NONE, MONITOR_AGENT };
+
+struct member_probe {
+    uint64_t order;          /* of the open probe; 0: There is none. */
+    int64_t due_ms;          /* its deadline, or when the next one begins; 0: None is planned. */
+    int64_t begun_ms;        /* of the newest one */
+    struct budget stops;     /* of instances that it has started by itself */
+    uint8_t instance;        /* enum instance_state */
+    uint8_t monitor;         /* enum monitor */
+    bool has_address;        /* Its node has an address of the service that Ephor has not added. */
+    bool is_new;             /* No decision has seen that instance or address yet. */
+    bool was_down;           /* It was demoted before its checks passed. */
+    char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
+};
+
 struct member_more { /* More state, for members that have failed or were restarted. */
+    struct member_probe probe;
     struct budget restarts;
     uint32_t tries;         /* restarts in this incident */
     uint8_t failed_stops;   /* in a row, up to FAILED_STOPS_MAX */

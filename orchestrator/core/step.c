@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -247,6 +248,10 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
     if (from != NULL && from->frozen[0] != '\0' && from->reach != REACH_DOWN) {
         journal_reply(effects, false, "%s is frozen by a file 'freeze' there (%s): remove it first",
                       from->name, from->frozen);
+        return;
+    }
+    if (instances_refuse_move(core, target, f, reply, effects)) {
+        journal_reply(effects, false, "%s is not moved: %s", service_name(s), reply);
         return;
     }
     const char *to = core_node(core, core_member(core, target)->node)->name;

@@ -180,7 +180,8 @@ enum dependency_kind {
     X(AFTER, "after")         \
     X(ASK, "ask")             \
     X(POSITIONS, "positions") \
-    X(REJOIN, "rejoin")
+    X(REJOIN, "rejoin")       \
+    X(PROBE, "probe")
 
 #define RESULT_LIST(X)            \
     X(DONE, "done")               \
@@ -280,7 +281,10 @@ enum dependency_kind {
     X(46, STALE_HISTORY, "stale-history",                                                          \
       "a service with data is left alone while the other controller may have moved it")            \
     X(47, TWO_HISTORIES, "two-histories",                                                          \
-      "if two copies of its data may have been written to, a person chooses one")
+      "if two copies of its data may have been written to, a person chooses one")                    \
+    X(48, PROBE_FIRST, "probe-first",                                                              \
+      "nothing is started or promoted while another member may be active")                         \
+    X(49, IN_PLACE, "in-place", "a service that already runs on one member is adopted there")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

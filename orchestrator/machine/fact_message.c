@@ -140,6 +140,7 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
         members[i] = (struct member_ready){.service = m->members[i]->service,
                                            .text = m->members[i]->text,
                                            .is_of_setup = m->members[i]->of_setup,
+                                           .has_address = m->members[i]->has_address,
                                            .is_hint = warning != NULL && warning->is_hint,
                                            .warning = warning == NULL ? NULL : warning->text};
     }

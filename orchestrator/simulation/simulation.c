@@ -1,6 +1,7 @@
 #include "orchestrator/simulation/simulation.h"
 #include "orchestrator/simulation/simulation_positions.h"
 
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/diagnosis/diagnose.h"
@@ -151,7 +152,7 @@ static int64_t due_ms(const struct simulation *p, const struct order *order)
     }
     if (is_silent(p, order->node))
         return now_ms + UNREACHABLE_MS;
-    return now_ms + (order->vip != NONE ? ANSWER_MS : COMMAND_MS);
+    return now_ms + (order->vip != NONE || order->kind == ORDER_PROBE ? ANSWER_MS : COMMAND_MS);
 }
 
 static bool goes_on(const struct simulated_order *o)
@@ -181,13 +182,23 @@ static struct simulated_order *find_room(struct simulation *p)
     return NULL;
 }
 
+/* It would find the same again. A first probe is taken to find nothing. */
+static bool is_repeated_probe(const struct core *core, const struct order *order)
+{
+    if (order->kind != ORDER_PROBE)
+        return false;
+    const struct member_probe *probe =
+        probe_of(core, dependency_member_on(core, order->service, order->node));
+    return probe->instance != INSTANCE_UNPROBED || probe->failure[0] != '\0';
+}
+
 void simulation_order(void *data, const struct order *order)
 {
     struct simulation *p = data;
     bool is_held = order->kind == ORDER_HOLD && !order->acquire;
     /* It cannot end, and many of its kind would leave no room for the fence that they wait for. */
     bool is_stuck = order->kind == ORDER_RELEASE && order->is_strict && is_silent(p, order->node);
-    if (is_held || is_stuck)
+    if (is_held || is_stuck || is_repeated_probe(p->core, order))
         return;
     struct simulated_order *simulated_order = find_order(p, order);
     bool is_back = simulated_order != NULL && simulated_order->phase == PLAYED_UNREACHABLE &&

@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/api/acknowledge.h"
@@ -354,11 +355,18 @@ static void start_silence(struct action *a)
 }
 
 /* Clients from before the field "stopped" declare it with every failover, as the route has always
- * promised. The drill of an earlier ephorctl, which acts unattended, is known by its reason. */
-static bool declares_stopped(const struct body *body)
+ * promised. The drill of an earlier ephorctl, which acts unattended, is known by its reason. The
+ * promise does not cover members that could not be probed. */
+static bool declares_stopped(const struct core *core, const struct body *body)
 {
+    int32_t i = core == NULL ? NONE : core_find_service(core, body->service);
+    char text[LINE_SIZE];
     if (json_object_get(body->json, "stopped") != NULL)
         return body->stopped;
+    i = i == NONE ? NONE : dependency_head(core, i);
+    if (i != NONE &&
+        (core_service(core, i)->active == NONE || instances_problem(core, i, text) != STATE_OK))
+        return false;
     return strcmp(body->reason, "drill") != 0 && !text_starts_with(body->reason, "drill: ");
 }
 
@@ -417,7 +425,7 @@ static void start_accept(struct action *a)
 static void start_failover(struct action *a)
 {
     char why[LINE_SIZE];
-    a->body.stopped = declares_stopped(&a->body);
+    a->body.stopped = declares_stopped(a->routes->feed->machine.core, &a->body);
     if (!a->body.stopped && would_skip_stop(a->routes->feed->machine.core, a->body.service, why))
         refuse(a, 409, why);
     else

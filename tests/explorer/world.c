@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -144,6 +145,9 @@ void world_init(struct system sys, const struct plan *plan, struct effects *effe
         vip->load = 1;
     }
     replicas_init(core, plan);
+    for (int32_t i = 0; i < core_member_count(core); i++) /* The simulator covers other starts. */
+        if (probe_applies(core, core_member(core, i)->service))
+            core_change_member(core, core_member(core, i))->probe.instance = INSTANCE_ABSENT;
     stale_link(core);
     core->at_ms = WORLD_START_MS;
     core->index = WORLD_ORDER;

@@ -163,9 +163,12 @@ def summary(text):
 
 @scenario(tier="slow", settings='run = "active"; stop = [ "/run/node/nginx-ctl", "stop" ]; '
           'start = [ "sh", "-c", "sleep 1; /run/node/nginx-ctl start" ];',
-          patient=True, seconds=30)
+          patient=True, seconds=30, settle=False)
 def a_drill_tells_what_clients_see(lab):
     """As the lab's own client does, which asks one after the other and waits for 0.25 s."""
+    lab.lab("stop-service", 2)
+    lab.start()
+    wait_for("web is steady on n1", lambda: lab.is_settled("n1") and lab.client() == "n1", 40)
     lab.poll()
     process = drill(lab, "--reason", "friday")
     text = process.communicate(timeout=120)[0]

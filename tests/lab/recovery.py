@@ -189,8 +189,8 @@ def a_resource_agent_promotes_it_where_it_is_active(lab):
     def agents_say(text):
         return any(text in c["output"] for c in lab.status()["checks"] if c["id"].endswith("/agent"))
     set_role(3 - first, "master")  # somebody has promoted the other one as well
-    wait_for("that is noticed", lambda: agents_say("although it is promoted on another node"), 40)
-    set_role(3 - first, "slave")
+    lab.in_journal("although it is promoted on another node", 40)
+    wait_for("it is demoted there", lambda: leads(first), 40)
     wait_for("all is well", lambda: not agents_say("though"), 40)
     set_role(first, "slave")  # and somebody has demoted this one
     wait_for("it leads once more", lambda: leads(first), 40)
@@ -355,13 +355,13 @@ def what_belongs_together_moves_in_order(lab):
         os.link(lab.path("noted"), lab.path(f"n{n}", "noted"))
     write_script(lab, "note", 'echo "$1 $2 on $(hostname)" >>/run/node/noted')
     lab.start()
-    wait_for("both run", lambda: len(noted(lab)) == 2, 40)
-    claim(noted(lab) == ["start db on n1", "start app on n1"], f"{noted(lab)}")
+    wait_for("both run", lambda: len(noted(lab)) == 4, 40)  # Its check cannot show that it does not run on n2.
+    claim(noted(lab) == ["stop app on n2", "stop db on n2", "start db on n1", "start app on n1"], f"{noted(lab)}")
     await_standbys(lab)
     all_are_steady_on("n1")
     lab.ctl("maintenance", "n1", "--yes", "--reason", "new disk")
-    wait_for("both moved", lambda: len(noted(lab)) == 6, 30)
-    claim(noted(lab)[2:] == ["stop app on n1", "stop db on n1", "start db on n2", "start app on n2"],
+    wait_for("both moved", lambda: len(noted(lab)) == 8, 30)
+    claim(noted(lab)[4:] == ["stop app on n1", "stop db on n1", "start db on n2", "start app on n2"],
           f"{noted(lab)}")
     lab.ctl("maintenance", "n1", "--off")
     lab.edit((' requires = [ "db" ];', ""))  # so that app goes on until db has arrived

@@ -70,6 +70,7 @@ import predictions  # noqa: E402,F401
 import promises  # noqa: E402,F401
 import quorum  # noqa: E402,F401
 import recipes  # noqa: E402,F401
+import probes  # noqa: E402,F401
 import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
 import rolling  # noqa: E402,F401

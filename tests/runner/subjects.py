@@ -58,6 +58,7 @@ SUBJECTS = {
                          "lab/setup_warnings"),
     "recovery": Subject("core/ actor/ diagnosis/ supervisor/ sys/process/ sys/loop/ ctl/drill/ *roll[._] "
                         "actions/scripts/order",
+                        "lab/probes "
                         "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/*"),
     "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",

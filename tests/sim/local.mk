@@ -19,6 +19,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_repairs.c tests/sim/whole_repairs.h \
 	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
 	tests/sim/whole_forks.c tests/sim/whole_forks.h tests/sim/whole_forks_check.c tests/sim/whole_files.c \
+	tests/sim/whole_switching.c tests/sim/whole_switching.h \
 	tests/sim/whole_votes.c tests/sim/whole_votes.h \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
@@ -40,7 +41,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/providers/provider_call.c orchestrator/actor/providers/provider_reply.c orchestrator/actor/providers/provider_validation.c \
 	orchestrator/actor/providers/providers.c \
 	orchestrator/actor/member_warnings.c orchestrator/actor/node_repairs.c \
-	orchestrator/actor/readiness.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
+	orchestrator/actor/readiness.c orchestrator/actor/probes.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/replies.c \
 	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
@@ -98,7 +99,7 @@ VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh 
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases gray health drills traps removal promises sites discovery pair fenced_pair forks}; do for n in 1 2 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases gray health switching drills traps removal promises sites discovery pair fenced_pair forks}; do for n in 1 2 3 5; do \
 	  case $$s in *pair | forks) test $$n = 2 || continue ;; esac; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \

@@ -9,6 +9,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_switching.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,7 @@ const char channel_watch_program[] = "watch";
 const char channel_order_program[] = "order";
 const char channel_ready_program[] = "ready";
 const char channel_roll_program[] = "roll";
-const char channel_check_program[] = "check"; /* only for positions */
+const char channel_check_program[] = "check"; /* for positions or monitors */
 
 enum item_kind { ITEM_BEGIN, ITEM_LINE, ITEM_END };
 
@@ -70,6 +71,7 @@ struct channel {
     struct whole_holder *holder;
     struct whole_roll *roll;
     struct whole_positions *positions;
+    struct whole_inquiry inquiry;
     struct pipe up, down;
 };
 
@@ -164,7 +166,7 @@ static void begin_program(struct channel *channel)
         channel->roll = whole_roll_begin(node, channel);
     else if (channel->program == channel_check_program)
         channel->positions = whole_positions_begin(node, channel);
-    else
+    else if (channel->program != channel_ready_program)
         channel->command = whole_command_begin(node, channel);
 }
 
@@ -182,6 +184,10 @@ static void take_up(struct channel *channel, const struct item *item)
         whole_lease_line(channel->shell, item->text);
     else if (channel->roll != NULL)
         whole_roll_line(channel->roll, item->text);
+    else if (channel->program == channel_ready_program)
+        whole_ready_line(channel->ssh->node, channel, &channel->inquiry, item->text);
+    else if (channel->positions != NULL && whole_of(channel->ssh)->profile.has_monitors)
+        whole_monitor_line(channel->ssh->node, channel, &channel->inquiry, item->text);
     else if (channel->positions != NULL)
         whole_positions_line(channel->positions, item->text);
     else
@@ -301,7 +307,7 @@ const struct ssh_host_key *ssh_host_key(const struct ssh *ssh)
     return NULL;
 }
 
-/* Fresh logins need the readiness program, which is not simulated, and no decision uses them. */
+/* No decision uses fresh logins. */
 void fresh_logins_request(struct actor *actor, const Ephor__RecheckLogin *request)
 {
     (void)actor, (void)request;
@@ -362,7 +368,7 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
 {
     (void)loop;
     (void)name;
-    if (program == channel_ready_program) /* not played: who is chosen is the explorer's business */
+    if (program == channel_ready_program && (ssh == NULL || !whole_needs_readiness(whole_of(ssh))))
         return NULL;
     struct channel **place = ssh != NULL && ssh->is_ready && ssh->is_open ? free_place(ssh) : NULL;
     if (place == NULL)
@@ -395,7 +401,8 @@ bool channel_send(struct channel *channel, const char *line)
         return true;
     whole_trace(process->whole, "%u > %s %s", process->controller->id, channel->ssh->node->name,
                 line);
-    if (channel->program != channel_check_program) /* every controller may read positions */
+    if (channel->program != channel_check_program &&
+        channel->program != channel_ready_program) /* These only read. */
         whole_check_composed(process->controller, channel->ssh->node,
                              channel->program == channel_lease_program, line);
     put(&channel->up, ITEM_LINE, line);

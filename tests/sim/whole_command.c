@@ -95,6 +95,7 @@ static bool do_verb(const struct whole_command *command)
     if (command->primary != NULL)
         return whole_database_rejoin(node, command->primary, command->overlaps);
     whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
+    node->is_self_started[service] &= strcmp(verb, "stop") != 0 && strcmp(verb, "demote") != 0;
     if (is_promotion || strcmp(verb, "demote") == 0) {
         node->leads[service] = is_promotion;
         whole_database_set_role(node, is_promotion);
@@ -193,7 +194,8 @@ void whole_command_line(struct whole_command *command, const char *line)
         return;
     }
     if (command->lines == 2)
-        text_copy(command->verb, sizeof(command->verb), line);
+        text_copy(command->verb, sizeof(command->verb),
+                  text_starts_with(line, "ocf:") ? line + 4 : line);
     if (command->lines == 3)
         command->primary = whole_node_of(command->node->whole, line);
     if (command->lines == command->argc + 1)

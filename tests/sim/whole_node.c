@@ -6,6 +6,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_switching.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -103,6 +104,7 @@ void whole_node_boot(struct whole_node *node)
     for (int32_t i = 0; i < node->whole->profile.services; i++)
         node->services[i] = node->is_broken[i] ? WHOLE_DEAD : whole_node_own(node, i);
     node->upgrade = (struct whole_upgrade){.id = 0};
+    whole_switching_boot(node);
     whole_database_boot(node);
     whole_machine_changed(node);
 }

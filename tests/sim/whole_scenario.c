@@ -16,6 +16,7 @@
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
  * - votes: controllers stop, lose their disks or stay away, and lose their votes.
  * - forks: both controllers of a pair may go on alone, with a database.
+ * - switching: services already run when Ephor arrives, and nodes start them when they boot.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_discovery.h"
@@ -23,6 +24,7 @@
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
+#include "tests/sim/whole_switching.h"
 #include "tests/sim/whole_votes.h"
 
 #include <string.h>
@@ -99,6 +101,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_pair_choose(whole);
     else if (scenario == WHOLE_VOTES)
         whole_votes_choose(whole);
+    else if (scenario == WHOLE_SWITCHING)
+        whole_switching_choose(whole);
     else if (scenario == WHOLE_FORKS)
         whole_forks_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)

@@ -9,6 +9,7 @@
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
+#include "tests/sim/whole_switching.h"
 #include "tests/sim/whole_votes.h"
 
 #include <stdio.h>
@@ -223,7 +224,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         run_lies(whole, seconds);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
-    else if (scenario != WHOLE_SITES || whole_sites_run(whole))
+    else if (scenario == WHOLE_SWITCHING ? whole_switching_run(whole)
+                                         : scenario != WHOLE_SITES || whole_sites_run(whole))
         run_accidents(whole, seconds);
     if (world->violated == NULL && whole->crowd == NULL) {
         sim_world_calm(world);
@@ -286,6 +288,8 @@ static const struct sim_total fenced_totals[] = {TOTAL(fences, true), TOTAL(take
 static const struct sim_total forks_totals[] = {
     TOTAL(takeovers, true), TOTAL(abandoned, true),   TOTAL(writes, true), TOTAL(promotions, true),
     TOTAL(rejoins, true),   TOTAL(lost_writes, true), TOTAL(fences, true), TOTAL(live_ms, true)};
+static const struct sim_total switching_totals[] = {TOTAL(self_starts, true), TOTAL(moves, true),
+                                                    TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
@@ -310,6 +314,7 @@ SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(votes, WHOLE_VOTES)
 SCENARIO(forks, WHOLE_FORKS)
+SCENARIO(switching, WHOLE_SWITCHING)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
@@ -336,7 +341,9 @@ static const struct sim_suite traps = {SUITE(traps, traps), .is_scripted = true,
 static const struct sim_suite drills = {SUITE(drills, drills), .is_scripted = true, .next = &traps};
 static const struct sim_suite health = {SUITE(health, health), .is_scripted = true,
                                         .next = &drills};
-static const struct sim_suite gray = {SUITE(gray, gray), .next = &health};
+static const struct sim_suite switching = {SUITE(switching, switching), .is_scripted = true,
+                                           .next = &health};
+static const struct sim_suite gray = {SUITE(gray, gray), .next = &switching};
 static const struct sim_suite databases = {SUITE(databases, databases), .next = &gray};
 static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};
 const struct sim_suite sim_suite = {SUITE(general, general), .next = &rolls};

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/diagnosis/diagnose.h"
 
 #include <check.h>
@@ -19,6 +20,7 @@ struct draft_vip {
 };
 
 struct draft { /* a policy; what is not said is filled in by draft_core */
+    bool is_unprobed;
     int32_t nodes;
     const char *node_names[DRAFT_MAX], *node_addresses[DRAFT_MAX];
     int32_t services;
@@ -97,6 +99,14 @@ static inline void draft_service(const struct draft *draft, struct core *core, i
     }
 }
 
+/* Probes have found that nothing runs yet. */
+static inline void draft_empty_nodes(struct core *core)
+{
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        if (probe_applies(core, core_member(core, i)->service))
+            core_change_member(core, core_member(core, i))->probe.instance = INSTANCE_ABSENT;
+}
+
 /* The policy as a core, with `spare` checks and `retired` VIPs more than it needs. malloc'ed. */
 static inline struct core *draft_core(const struct draft *draft, uint32_t spare, uint32_t retired)
 {
@@ -132,6 +142,8 @@ static inline struct core *draft_core(const struct draft *draft, uint32_t spare,
         core_member(core, i)->capacity = 1;
     if (draft->adjust != NULL)
         draft->adjust(core);
+    if (!draft->is_unprobed)
+        draft_empty_nodes(core);
     return core;
 }
 

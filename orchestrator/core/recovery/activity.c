@@ -65,7 +65,8 @@ int64_t activity_next_of_all_ms(const struct core *core, const struct service *s
 bool activity_is_open(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->step != STEP_IDLE)
+        if (core_member(core, i)->step != STEP_IDLE ||
+            core_member_more(core, core_member(core, i))->probe.order != 0)
             return true;
     return s->phase != PHASE_STEADY || core_service_more(core, s)->after_order != 0;
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -523,6 +524,8 @@ void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct 
     parting_note_boot(core, i, boot, effects);
     if (is_new && core->rules >= RULES_ALONE)
         node->former_boot = node->boot;
+    if (is_new)
+        probe_note_boot(core, i);
     if (is_new || node->boot == 0)
         node->boot = boot;
 }

@@ -24,6 +24,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
@@ -185,11 +186,25 @@ static void observe(struct core *core, int32_t service)
     forget_better(core, s);
 }
 
+void move_adopt(struct core *core, int32_t service, const struct decision *d,
+                struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
+                "%sadopt it on %s: %s (rule %d, %s)", s->is_observed ? "would " : "",
+                core_node_of(core, d->target)->name, d->text, d->rule, rule_name(d->rule));
+    journal_identify(effects, d->rule, "", core_node_of(core, d->target)->name);
+    s->target = d->target;
+    s->cause = (uint8_t)d->rule;
+    unconfirmed_stop_forget(core, d->target);
+    observe(core, service);
+    instances_note_placement(core, service, effects);
+}
+
 void move_begin(struct core *core, int32_t service, int32_t target, enum rule cause,
                 const char *why, struct effects *effects)
 {
     struct service *s = core_service(core, service);
-    const char *would = s->is_observed ? "would " : "";
     PRE(s->phase == PHASE_STEADY && (target != NONE || s->active != NONE));
     if (cause == RULE_OPERATOR && s->active != NONE && decide_is_stuck(core, service))
         s->is_stop_failed = true;
@@ -207,29 +222,11 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
         move_date(core, s);
     move_limits_spend(core, service);
     look_around(core, target);
-    if (target == s->from)
-        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
-                    "%s%s: %s (rule %d, %s)", would,
-                    replication_is_read_only(core, service)
-                        ? "promote it again"
-                        : "start it again, because no other member is fit",
-                    why, cause, rule_name(cause));
-    else if (target == NONE)
-        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
-                    "%sstop it on %s: %s (rule %d, %s)", would, core_node_of(core, s->from)->name,
-                    why, cause, rule_name(cause));
-    else
-        journal_add(effects, cause == RULE_MOVE ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_DECISION,
-                    service_name(s), "%smove %s%s %s (rule %d, %s)", would,
-                    s->from == NONE ? "it" : "from ",
-                    s->from == NONE ? "" : core_node_of(core, s->from)->name, why, cause,
-                    rule_name(cause));
-    journal_identify(effects, RULE_MOVE, s->from == NONE ? "" : core_node_of(core, s->from)->name,
-                     target == NONE ? "" : core_node_of(core, target)->name);
-    if (target != s->from && target != NONE && !s->is_observed)
-        journal_mark(effects, DECIDED_MOVE);
+    move_report_decision(core, s, why, effects);
     if (s->is_observed) {
         observe(core, service);
+        if (s->from == NONE)
+            instances_note_placement(core, service, effects);
     } else if (service_settings(s)->before_timeout_ms > 0 && target != NONE) {
         phase_set(core, s, PHASE_PREPARING,
                   (int64_t)service_settings(s)->before_timeout_ms + ORDER_SLACK_MS);
@@ -373,8 +370,15 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
         return true;
     if (!move_is_released(core, service))
         return false;
-    if (s->target != NONE && unconfirmed_stop_comes_first(core, s))
+    enum rival rival = move_find_rival(core, s);
+    if (rival == RIVAL_PASSING)
         return false;
+    if (rival == RIVAL_LASTING) { /* Rule 48 then says what is in the way. */
+        look_around(core, s->target);
+        s->target = NONE;
+        stop_done(core, service, effects);
+        return true;
+    }
     if (s->target == NONE)
         phase_set(core, s, PHASE_STEADY, NEVER_MS);
     else if (move_is_old_node_back(core, s))
@@ -405,7 +409,7 @@ static void begin_start_with_vips(struct core *core, int32_t service, struct eff
     struct service *s = core_service(core, service);
     if (move_is_old_node_back(core, s))
         begin_stop(core, service, effects);
-    else if (unconfirmed_stop_comes_first(core, s))
+    else if (move_find_rival(core, s) != RIVAL_NONE)
         begin_release(core, service, effects);
     else
         begin_start(core, service, effects);

@@ -3,6 +3,7 @@
 #define CORE_RECOVERY_MOVE_H
 
 #include "orchestrator/core/core.h"
+#include "orchestrator/core/rules/rule_trace.h"
 
 /* Begin to move the service to target; NONE: stop it, and it is active nowhere then. cause: the
  * rule; automatic moves spend the budgets. why: "to NODE: reason", for the journal. */
@@ -30,5 +31,9 @@ static inline void move_date(struct core *core, struct service *service)
 {
     core_change_service(core, service)->moved_ms = core->at_ms;
 }
+
+/* Rule 49: the target becomes the active member without any command. */
+void move_adopt(struct core *core, int32_t service, const struct decision *d,
+                struct effects *effects);
 
 #endif

@@ -1,8 +1,11 @@
 #include "orchestrator/core/recovery/move_state.h"
 
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
 
@@ -55,4 +58,45 @@ bool move_is_target_off(const struct core *core, const struct service *s)
 {
     bool is_there = s->phase == PHASE_STARTING || move_takes_vips(s) || s->phase == PHASE_VERIFYING;
     return is_there && core_node_of(core, s->target)->fence == FENCE_DONE;
+}
+
+enum rival move_find_rival(struct core *core, const struct service *s)
+{
+    struct decision unused;
+    if (s->target == NONE)
+        return RIVAL_NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        instances_prepare_stop(core, i);
+    return unconfirmed_stop_comes_first(core, s)
+               ? RIVAL_PASSING
+               : instances_find_rival(core, s->target, NULL, &unused);
+}
+
+void move_report_decision(const struct core *core, const struct service *s, const char *why,
+                          struct effects *effects)
+{
+    const char *would = s->is_observed ? "would " : "";
+    int32_t service = (int32_t)(s - core_service(core, 0)), target = s->target;
+    enum rule cause = (enum rule)s->cause;
+    if (target == s->from)
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
+                    "%s%s: %s (rule %d, %s)", would,
+                    replication_is_read_only(core, service)
+                        ? "promote it again"
+                        : "start it again, because no other member is fit",
+                    why, cause, rule_name(cause));
+    else if (target == NONE)
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
+                    "%sstop it on %s: %s (rule %d, %s)", would, core_node_of(core, s->from)->name,
+                    why, cause, rule_name(cause));
+    else
+        journal_add(effects, cause == RULE_MOVE ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_DECISION,
+                    service_name(s), "%smove %s%s %s (rule %d, %s)", would,
+                    s->from == NONE ? "it" : "from ",
+                    s->from == NONE ? "" : core_node_of(core, s->from)->name, why, cause,
+                    rule_name(cause));
+    journal_identify(effects, RULE_MOVE, s->from == NONE ? "" : core_node_of(core, s->from)->name,
+                     target == NONE ? "" : core_node_of(core, target)->name);
+    if (target != s->from && target != NONE && !s->is_observed)
+        journal_mark(effects, DECIDED_MOVE);
 }

@@ -3,6 +3,7 @@
 #define CORE_RECOVERY_MOVE_STATE_H
 
 #include "orchestrator/core/core.h"
+#include "orchestrator/core/rules/instances.h"
 
 /* All that it can have there: what its node denies comes when it can. */
 bool move_has_vips(const struct core *core, int32_t service);
@@ -24,5 +25,12 @@ bool move_takes_vips_first(const struct core *core, const struct service *s);
 bool move_may_try_another(const struct core *core, const struct service *s);
 
 bool move_is_target_off(const struct core *core, const struct service *s);
+
+/* Orders the stops that have to precede the start, and returns what is still in its way. */
+enum rival move_find_rival(struct core *core, const struct service *s);
+
+/* Writes the decision of a move that has just begun to the journal. */
+void move_report_decision(const struct core *core, const struct service *s, const char *why,
+                          struct effects *effects);
 
 #endif

@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/state/stale.h"
@@ -144,6 +145,21 @@ static void restart_orders(const struct core *core, core_order_fn *emit, void *d
         restart_orders_of(core, core_service(core, i), emit, data);
 }
 
+static void probe_orders(const struct core *core, core_order_fn *emit, void *data)
+{
+    for (int32_t i = stale_next_busy(core, 0); i != NONE; i = stale_next_busy(core, i + 1)) {
+        const struct service *s = core_service(core, i);
+        for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
+            if (probe_of(core, m)->order != 0 && probe_applies(core, i))
+                emit(data, &(struct order){.kind = ORDER_PROBE,
+                                           .id = probe_of(core, m)->order,
+                                           .node = core_member(core, m)->node,
+                                           .service = i,
+                                           .vip = NONE,
+                                           .deadline_ms = probe_of(core, m)->due_ms});
+    }
+}
+
 static void fence_orders(const struct core *core, core_order_fn *emit, void *data)
 {
     for (int32_t i = 0; i < core_busy_node_count(core); i++) {
@@ -181,6 +197,7 @@ static void list_orders(const struct core *core, core_order_fn *emit, void *data
     restart_orders(core, emit, data);
     fence_orders(core, emit, data);
     ask_orders(core, emit, data);
+    probe_orders(core, emit, data);
 }
 
 struct order_filter {

@@ -13,6 +13,7 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/move_compare.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/restart.h"
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
@@ -24,11 +25,12 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/held_restarts.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
-#include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/service_state.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
@@ -125,6 +127,10 @@ static bool advance_steady(struct core *core, int32_t service, struct effects *e
     s->rule = (uint8_t)d.rule;
     s->wake_ms = d.wake_ms < better_ms ? d.wake_ms : better_ms;
     answered_ask(core, &d);
+    if (d.acts && d.rule == RULE_IN_PLACE) {
+        move_adopt(core, service, &d, effects);
+        return true;
+    }
     if (d.acts) {
         move_compare_prepare(core, service, NULL);
         move_begin(core, service, d.target, d.rule, d.text, effects);
@@ -196,38 +202,6 @@ static bool advance_service(struct core *core, int32_t service, struct effects *
     return false;
 }
 
-static enum state state_of_service(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    enum state state = STATE_OK;
-    if (s->is_spread)
-        return spread_state(core, service);
-    if (s->active == NONE)
-        return s->rule == RULE_WAITING || s->rule == RULE_NONE ? STATE_UNKNOWN : STATE_CRITICAL;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (s->run == RUN_EVERYWHERE && core_member(core, i)->verdict == STATE_CRITICAL)
-            state = STATE_WARNING;
-    char problem[LINE_SIZE];
-    if (s->phase != PHASE_STEADY || unconfirmed_stop_find(core, s) != NONE ||
-        replication_problem(core, service, problem) != NULL)
-        state = STATE_WARNING;
-    for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next) {
-        const struct vip *vip = core_vip(core, v);
-        if (site_vip_is_unused(core, vip))
-            continue;
-        bool is_withheld = vip->denied_ms > 0 || vip->is_foreign;
-        if (vip_is_down(core, vip) || vip_is_missing(core, vip) || (is_withheld && !s->is_observed))
-            return STATE_CRITICAL;
-        if (vip->phase != VIP_HELD && !s->is_observed)
-            state = STATE_WARNING;
-    }
-    if (replication_takes_no_writes(core, service))
-        return STATE_CRITICAL;
-    enum state active =
-        health_state(health_of_member(core, s->active), core_member(core, s->active)->verdict);
-    return active == STATE_OK ? state : active;
-}
-
 /* Every member of a service, and it itself, as far as it goes. True if one did: what was decided
  * about the others before may have to be decided anew. */
 static bool settle_once(struct core *core, int32_t service, struct effects *effects)
@@ -240,6 +214,7 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
         return false;
     }
     shared_cause_review(core, s);
+    moved = probe_review(core, service, effects);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         for (int n = 0; restart_advance(core, i, effects); n++) {
             PRE(n < TRANSITIONS_MAX);
@@ -293,6 +268,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         held_restarts_ask(core, service, effects);
     }
     wake_by(s, lapses_ms);
+    wake_by(s, probe_next_ms(core, service));
     wake_by(s, shared_cause_next_ms(core, s));
     wake_by(s, vip_visibility_report(core, service, effects));
     wake_by(s, replication_watch(core, service));
@@ -301,8 +277,9 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         if (expiry_ms > core->at_ms && expiry_ms < s->wake_ms)
             s->wake_ms = expiry_ms;
     }
-    enum state state = core->has_sources && s->member_count == 0 ? watch_empty(core, s)
-                                                                 : state_of_service(core, service);
+    enum state state = core->has_sources && s->member_count == 0
+                           ? watch_empty(core, s)
+                           : service_state_judge(core, service);
     if (state != s->verdict) {
         if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;
@@ -565,6 +542,10 @@ static void apply_outcome(struct core *core, const struct fact *f, struct effect
 void recovery_outcome(struct core *core, const struct fact *f, struct effects *effects)
 {
     struct fact one = *f;
+    if (f->outcome.kind == ORDER_PROBE) {
+        probe_outcome(core, f, effects);
+        return;
+    }
     apply_outcome(core, f, effects);
     for (uint32_t i = 0; i < f->outcome.more_count && core->rules >= RULES_MANY_ADDRESSES; i++) {
         one.outcome.order = f->outcome.more_orders[i];

@@ -15,6 +15,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
@@ -220,6 +221,9 @@ static const char *find_obstacle(const struct core *core, int32_t member)
         return "it runs on the active member only";
     if (s->is_stop_failed || unconfirmed_stop_find(core, s) != NONE)
         return "a stop of the service has not been confirmed";
+    if (instances_restart_activates(core, member) &&
+        instances_find_rival(core, member, NULL, &d) != RIVAL_NONE)
+        return "it may be active on another member; 'ephorctl why' shows where";
     if (node->frozen[0] != '\0')
         return "its node is frozen by a file 'freeze'";
     if (node->in_maintenance)

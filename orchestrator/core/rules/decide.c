@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/decide_ties.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
@@ -439,7 +440,8 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
                     step_help(core_member(core, s->active)->step));
         return;
     }
-    if (decide_order(core, service, trace, d) || decide_follow(core, service, trace, d))
+    if (decide_order(core, service, trace, d) || instances_decide(core, service, trace, d) ||
+        decide_follow(core, service, trace, d))
         return;
     if (s->active == NONE) {
         decide_place(core, service, trace, d);

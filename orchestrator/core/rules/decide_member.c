@@ -9,6 +9,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/held_restarts.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -154,7 +155,9 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
         d->rule = RULE_RESTART_FIRST;
         return;
     }
-    if (!command_limit_has_room(core, m->node, trace, d))
+    if (!command_limit_has_room(core, m->node, trace, d) ||
+        (instances_restart_activates(core, member) &&
+         instances_find_rival(core, member, trace, d) != RIVAL_NONE))
         return;
     rule_decide(d, trace, RULE_RESTART_FIRST, "it can be restarted, and %s",
                 verdict_explain_member(core, member, evidence));

@@ -8,13 +8,15 @@
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
 
 void decide_move(const struct core *core, struct rule_trace *trace, struct decision *d,
                  enum rule rule, int32_t target, const char *why)
 {
     if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
-        !site_allows_move(core, target, rule, trace, d))
+        !site_allows_move(core, target, rule, trace, d) ||
+        instances_find_rival(core, target, trace, d) != RIVAL_NONE)
         return;
     const char *name = core_node_of(core, target)->name;
     if (core->rules >= RULES_HEALTH && fit_is_unmeasured(core, target))
@@ -50,6 +52,12 @@ bool decide_can_leave(const struct core *core, int32_t service, struct rule_trac
         return fence_frees(core, i, s, what, trace, d);
     if (foreign_address_settles(core, service, RULE_STOP_FAILED, trace, d))
         return false;
+    if (instances_is_pinned(core, s)) {
+        rule_decide(d, trace, RULE_IN_PLACE,
+                    "%s has its address, which Ephor has not added: run 'ephorctl adopt %s'",
+                    core_node(core, i)->name, service_name(s));
+        return false;
+    }
     if (common_cause_is_hidden(core, i))
         rule_pass(trace, RULE_HIDDEN,
                   "%s may be healthy behind %s, which is down; waiting for that",

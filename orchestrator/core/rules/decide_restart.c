@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
@@ -66,6 +67,15 @@ const char *decide_restart_obstacle(const struct core *core, int32_t member, str
         return _("the service is being moved");
     if (s->run == RUN_ACTIVE && s->active != member)
         return _("it runs on the active member only");
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->active == member;
+         i++)
+        if (instances_is_heir(core, i))
+            return _("it already runs on another member");
+    if (instances_restart_activates(core, member) &&
+        instances_find_rival(core, member, NULL, &held) == RIVAL_LASTING) {
+        text_copy(text, LINE_SIZE, held.text);
+        return text;
+    }
     if (decide_is_held(core, m->node, m->service, NULL, &held)) {
         text_copy(text, LINE_SIZE, held.text);
         return text;

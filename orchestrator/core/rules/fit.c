@@ -6,6 +6,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -447,6 +448,7 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
         int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
         if (member == NONE)
             continue;
+        probe_note_address(core, member, f->ready.members[i].has_address);
         apply_warning(core, member, &f->ready.members[i], effects);
         bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);
         text_copy(text, sizeof(text), is_of_setup ? "" : f->ready.members[i].text);

@@ -1,15 +1,22 @@
 /* These functions choose among the members that are fit. */
 #include "orchestrator/core/rules/fit.h"
 
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
 
-/* A service that is to run once, and that nobody has placed yet: does it run here already? */
-static bool runs_here(const struct core *core, int32_t member)
+/* Returns how much speaks for a service that needs a place being here already. */
+static int rank_place(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    return s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
+    bool passes =
+        s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
+    if (core->rules < RULES_PROBE || s->is_spread)
+        return passes;
+    return s->active == NONE ? 2 * instances_rank(core, member) + passes
+                             : instances_is_heir(core, member);
 }
 
 int64_t fit_left_until_ms(const struct core *core, int32_t member)
@@ -21,8 +28,8 @@ int64_t fit_left_until_ms(const struct core *core, int32_t member)
 static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t site)
 {
     const struct member *x = core_member(core, a), *y = core_member(core, b);
-    if (runs_here(core, a) != runs_here(core, b))
-        return runs_here(core, a);
+    if (rank_place(core, a) != rank_place(core, b))
+        return rank_place(core, a) > rank_place(core, b);
     if (fit_is_unmeasured(core, a) != fit_is_unmeasured(core, b))
         return fit_is_unmeasured(core, b);
     if (fit_is_ready(core, a) != fit_is_ready(core, b))

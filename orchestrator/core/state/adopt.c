@@ -8,6 +8,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -208,6 +209,8 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     to->active = is_other ? find_holder(fresh, old, from) : find_member(fresh, old, from->active);
     if (to->is_spread)
         to->active = NONE;
+    if (is_other || to->run != from->run || to->is_observed != from->is_observed)
+        probe_forget(fresh, (int32_t)(to - core_service(fresh, 0)));
     if (from->has_more)
         carry_more(fresh, to, old, core_service_more(old, from));
     to->from = find_member(fresh, old, from->from);

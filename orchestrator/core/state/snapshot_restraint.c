@@ -21,6 +21,28 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
         *core_change_member(core, m) = more;
 }
 
+static void visit_probe(struct visit *v, struct core *core, struct member *m)
+{
+    struct member_probe probe = core_member_more(core, m)->probe;
+    bool has_any = probe.instance != INSTANCE_UNPROBED || probe.begun_ms != 0 ||
+                   probe.due_ms != 0 || probe.has_address || probe.is_new;
+    visit_bool(v, &has_any);
+    if (!has_any)
+        return;
+    visit_u64(v, &probe.order);
+    visit_time(v, &probe.due_ms);
+    visit_time(v, &probe.begun_ms);
+    visit_budget(v, &probe.stops);
+    visit_u8(v, &probe.instance, INSTANCE_MANAGED + 1);
+    visit_u8(v, &probe.monitor, MONITOR_AGENT + 1);
+    visit_bool(v, &probe.has_address);
+    visit_bool(v, &probe.is_new);
+    visit_bool(v, &probe.was_down);
+    visit_text(v, probe.failure, sizeof(probe.failure));
+    if (v->mode == VISIT_READ)
+        core_change_member(core, m)->probe = probe;
+}
+
 static void visit_check(struct visit *v, struct core *core, struct check *check)
 {
     uint8_t probation = check->probation;
@@ -91,6 +113,8 @@ struct visit snapshot_visit_restraint(struct visit v, struct core *core)
         visit_bool(&v, &core_vip(core, i)->has_moved_for_check);
     for (int32_t i = 0; i < core_node_count(core); i++)
         visit_u64(&v, &core_node(core, i)->former_boot);
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        visit_probe(&v, core, core_member(core, i));
     visit_parting(&v, core);
     return v;
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -42,7 +43,13 @@ static void follow_rules(struct core *core, struct effects *effects)
         core->controllers[i].forgotten_index = core->index;
     if (core->rules < RULES_HEALTH && known >= RULES_HEALTH)
         stale_services(core);
+    bool has_probed = core->rules >= RULES_PROBE;
     core->rules = known;
+    for (int32_t i = 0; i < core_service_count(core) && !has_probed; i++) {
+        const struct service *s = core_service(core, i);
+        if (!s->is_observed && (s->active != NONE || s->from != NONE || s->phase != PHASE_STEADY))
+            probe_assume_managed(core, i);
+    }
     core->is_many_stale = core->is_fence_stale = true;
 }
 

@@ -33,7 +33,10 @@ static bool ask_is_stopped(const struct ctl *ctl, const json_t *service, const s
                "will be active on two nodes.\n",
                move->before, move->service);
     text_format(question, sizeof(question), "Have you made sure that %s is stopped on %s?",
-                move->service, move->before);
+                move->service,
+                json_number(service, "rule") == RULE_PROBE_FIRST || move->before[0] == '\0'
+                    ? "all other nodes"
+                    : move->before);
     return ask_yes(ctl, question);
 }
 
@@ -163,7 +166,7 @@ static const char *home_of(const json_t *service)
 static int request_move(const struct ctl *ctl, const json_t *status, const json_t *service,
                         struct move *move, enum move_kind kind)
 {
-    move->is_stopped = kind == MOVE_FAILOVER && move->before[0] != '\0' &&
+    move->is_stopped = kind == MOVE_FAILOVER &&
                        (ctl->is_stopped || json_text(service, "unconfirmed_stop")[0] != '\0');
     json_t *body = kind == MOVE_FAILOVER
                        ? make_move(service, move->to, ctl->reason, move->is_stopped)

@@ -112,11 +112,21 @@ static bool fill_members(const struct packed_policy *p, struct core *core)
     return policy_walk_close(&walk);
 }
 
+static bool is_of_host(const Ephor__Check *check)
+{
+    static const char *const types[] = {"icmp", "ssh", "load", "memory", "disk"};
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+        if (strcmp(check->type, types[i]) == 0)
+            return true;
+    return check->port == 22;
+}
+
 static void fill_rules(const Ephor__Check *from, struct check *to)
 {
     to->confirm = from->confirm;
     to->asks_holder = from->kind == EPHOR__CHECK_KIND__HOLDER;
     to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
+    to->is_of_host = is_of_host(from);
     to->agree = (uint8_t)from->agree;
     to->agree_count = (uint16_t)from->agree_count;
     to->vantage = (uint8_t)from->vantage;

@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 
 static bool has_roles(const struct core *core, int32_t service)
@@ -55,7 +56,8 @@ static bool may_repair(const struct keeper *k, int32_t member)
         !core_is_active(core, member) || s->is_stop_failed ||
         unconfirmed_stop_find(core, s) != NONE)
         return false;
-    if (data_hold_applies(core, m->service))
+    if (data_hold_applies(core, m->service) ||
+        instances_find_rival(core, member, NULL, &(struct decision){0}) != RIVAL_NONE)
         return false;
     return k->is_current || repair_is_stateless(core, m->service);
 }

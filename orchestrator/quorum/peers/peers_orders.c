@@ -50,6 +50,7 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
     case ORDER_RELEASE:
     case ORDER_FENCE:
     case ORDER_ASK:
+    case ORDER_PROBE:
     case ORDER_POSITIONS:
     case ORDER_REJOIN:
     case ORDER_KIND_COUNT:
@@ -229,7 +230,9 @@ static void add_order(void *data, const struct order *order)
         }
         return;
     }
-    if (order->kind == ORDER_ASK)
+    if (order->kind == ORDER_PROBE) /* An address shows where the service has been. */
+        to->probe = core_service(core, order->service)->active == NONE;
+    if (order->kind == ORDER_ASK || order->kind == ORDER_PROBE)
         return;
     to->left_ms = order->deadline_ms -
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);

@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -223,6 +224,7 @@ static bool has_own_trouble(const struct view *view, int32_t i)
             !site_vip_is_unused(view->core, core_vip(view->core, v)))
             return true;
     return s->phase != PHASE_STEADY || unconfirmed_stop_find(view->core, s) != NONE ||
+           instances_problem(view->core, i, text) != STATE_OK ||
            replication_problem(view->core, i, text) != NULL || view_flaps(view, i, text);
 }
 

@@ -6,6 +6,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/view/findings.h"
@@ -248,8 +249,10 @@ static void write_service(const struct view *view, const struct finding *f, stru
         append(problem, text);
     } else if (s->is_spread) {
         write_spread(view, s, rule, why, problem);
-    } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET) {
+    } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET || rule == RULE_PROBE_FIRST) {
         append(problem, why);
+    } else if (instances_problem(view->core, i, text) != STATE_OK) {
+        append(problem, text);
     } else if (node == NULL || s->phase != PHASE_STEADY || rule == RULE_NEWEST_DATA) {
         text_format_words(text, sizeof(text),
                           node == NULL               ? _("it has no active member (%s)")

@@ -1,0 +1,336 @@
+#include "orchestrator/core/recovery/probe.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+enum {
+    ANSWER_MS = 120000,
+    AGAIN_MS = 10000,          /* while the finding may keep a service from starting */
+    OBSERVED_AGAIN_MS = 60000, /* No check shows that another cluster has promoted a member. */
+    BOOTING_MS = 600000,       /* A database may need so long to start after its node. */
+};
+
+static struct member_probe *change(struct core *core, int32_t member)
+{
+    return &core_change_member(core, core_member(core, member))->probe;
+}
+
+static bool has_roles(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_PROBE && !s->is_spread && activity_moves_by_command(s);
+}
+
+bool probe_applies(const struct core *core, int32_t service)
+{
+    return has_roles(core, core_service(core, service)) && replication_of(core, service) == NULL;
+}
+
+/* The verdict of the member would hide a check that is on probation. */
+enum signs probe_read_checks(const struct core *core, int32_t member)
+{
+    enum signs signs = SIGNS_NONE;
+    for (int32_t i = core_member(core, member)->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (!check->failover || check->is_of_host)
+            continue;
+        if (check->is_known && check_vote(check) > STATE_WARNING)
+            return SIGNS_FAIL;
+        signs = check->is_known && signs != SIGNS_AWAITED ? SIGNS_PASS : SIGNS_AWAITED;
+    }
+    return signs;
+}
+
+/* ---------------------------------------------------------------- findings */
+
+static void note_change(struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    stale_service(core, service);
+    if (core_service(core, service)->is_tied)
+        stale_tied(core);
+}
+
+static void set_instance(struct core *core, int32_t member, enum instance_state instance,
+                         struct effects *effects)
+{
+    struct member_probe *p = change(core, member);
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    char name[ID_SIZE];
+    if (p->instance == instance)
+        return;
+    if (instance == INSTANCE_ABSENT &&
+        (p->instance == INSTANCE_FOUND || p->instance == INSTANCE_POSSIBLE))
+        unconfirmed_stop_forget(core, member);
+    if (instance == INSTANCE_FOUND)
+        journal_add(effects, s->active == NONE || s->is_observed ? SEVERITY_INFO : SEVERITY_WARNING,
+                    EVENT_SERVICE, journal_member(core, member, name), "%s",
+                    s->run == RUN_ACTIVE ? "runs, although Ephor has not started it"
+                                         : "is promoted, although Ephor has not promoted it");
+    p->instance = (uint8_t)instance;
+    p->is_new = instance == INSTANCE_FOUND;
+    note_change(core, member);
+}
+
+/* A failing check is no proof before the first start: it may be mistyped, or the instance may hang.
+ * Later it is enough, because a needless stop could harm the active member. A stop that fails
+ * there has most likely found nothing to stop. */
+static enum instance_state judge_by_checks(const struct core *core, int32_t member,
+                                           enum signs signs)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    enum instance_state known = (enum instance_state)probe_of(core, member)->instance;
+    bool is_first = s->active == NONE && (known == INSTANCE_UNPROBED || known == INSTANCE_POSSIBLE);
+    if (signs == SIGNS_PASS)
+        return known == INSTANCE_MANAGED ? known : INSTANCE_FOUND;
+    if (signs == SIGNS_AWAITED &&
+        (known != INSTANCE_UNPROBED || core->at_ms < probe_of(core, member)->begun_ms + PLACING_MS))
+        return known;
+    return is_first && core_member_more(core, m)->failed_stops == 0 ? INSTANCE_POSSIBLE
+                                                                    : INSTANCE_ABSENT;
+}
+
+/* After a boot SSH often works before the server does, which then starts as a master after all. */
+static enum instance_state judge_by_address(const struct core *core, int32_t member,
+                                            enum signs signs)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct member_probe *p = probe_of(core, member);
+    if (p->instance == INSTANCE_MANAGED || p->instance == INSTANCE_ABSENT)
+        return p->was_down && signs == SIGNS_PASS ? INSTANCE_POSSIBLE
+                                                  : (enum instance_state)p->instance;
+    if (p->has_address && (s->active == NONE || s->is_observed))
+        return INSTANCE_FOUND;
+    bool is_down = signs == SIGNS_FAIL && core_member_more(core, m)->failed_stops > 0;
+    return is_down ? INSTANCE_ABSENT : INSTANCE_POSSIBLE;
+}
+
+static void judge_without_monitor(struct core *core, int32_t member, struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    enum signs signs = probe_read_checks(core, member);
+    if (core_service(core, m->service)->run == RUN_ACTIVE && signs != SIGNS_NONE) {
+        set_instance(core, member, judge_by_checks(core, member, signs), effects);
+        return;
+    }
+    enum instance_state before = (enum instance_state)probe_of(core, member)->instance;
+    set_instance(core, member, judge_by_address(core, member, signs), effects);
+    if (before == INSTANCE_POSSIBLE || probe_of(core, member)->instance == INSTANCE_POSSIBLE)
+        change(core, member)->was_down = signs == SIGNS_FAIL || signs == SIGNS_AWAITED;
+}
+
+/* ---------------------------------------------------------------- probes */
+
+static bool has_changed_check(const struct core *core, int32_t member)
+{
+    for (int32_t i = core_member(core, member)->checks; i != NONE; i = core_check(core, i)->next)
+        if (core_check(core, i)->since_ms > probe_of(core, member)->begun_ms)
+            return true;
+    return false;
+}
+
+static bool is_due(const struct core *core, int32_t member)
+{
+    const struct member_probe *p = probe_of(core, member);
+    if (p->due_ms != 0 && p->due_ms <= core->at_ms)
+        return true;
+    if (p->monitor == MONITOR_AGENT)
+        return has_changed_check(core, member);
+    return p->monitor == MONITOR_UNASKED && p->instance != INSTANCE_ABSENT && p->due_ms == 0;
+}
+
+static void end_probe(struct core *core, int32_t member, const char *failure,
+                      struct effects *effects)
+{
+    struct member_probe *p = change(core, member);
+    char name[ID_SIZE];
+    if (failure[0] != '\0' && p->failure[0] == '\0' && p->instance == INSTANCE_UNPROBED)
+        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
+                    "probe: failed: %s", failure);
+    memset(p->failure, 0, sizeof(p->failure));
+    text_copy(p->failure, sizeof(p->failure), failure);
+    bool is_clear = p->instance == INSTANCE_ABSENT || p->instance == INSTANCE_MANAGED;
+    bool is_observed = core_service(core, core_member(core, member)->service)->is_observed;
+    bool is_slow = is_clear || (is_observed && p->instance != INSTANCE_UNPROBED);
+    bool is_last = failure[0] == '\0' && (p->monitor == MONITOR_NONE || (is_clear && !is_observed));
+    p->order = 0;
+    p->due_ms = is_last ? 0 : core->at_ms + (is_slow ? OBSERVED_AGAIN_MS : AGAIN_MS);
+    note_change(core, member);
+}
+
+void probe_outcome(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t service = core_find_service(core, f->outcome.object);
+    int32_t member = service == NONE ? NONE
+                                     : dependency_member_on(core, service,
+                                                            core_find_node(core, f->outcome.node));
+    const char *text = f->outcome.text;
+    if (member == NONE || f->outcome.order == 0 ||
+        probe_of(core, member)->order != f->outcome.order)
+        return;
+    if (f->outcome.result != RESULT_DONE) {
+        end_probe(core, member, text[0] != '\0' ? text : result_name(f->outcome.result), effects);
+        return;
+    }
+    bool has_monitor = strcmp(text, PROBE_NO_MONITOR) != 0;
+    change(core, member)->monitor = has_monitor ? MONITOR_AGENT : MONITOR_NONE;
+    if (!has_monitor)
+        verdict_ask(core, core_member(core, member)->checks, effects);
+    else if (strcmp(text, PROBE_ACTIVE) == 0)
+        set_instance(core, member, INSTANCE_FOUND, effects);
+    else if (strcmp(text, PROBE_BROKEN) != 0)
+        set_instance(core, member, INSTANCE_ABSENT, effects);
+    else if (probe_of(core, member)->instance == INSTANCE_UNPROBED ||
+             probe_of(core, member)->instance == INSTANCE_FOUND)
+        set_instance(core, member, INSTANCE_POSSIBLE, effects);
+    end_probe(core, member, "", effects);
+}
+
+static void review_member(struct core *core, int32_t member, struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct member_probe *p = change(core, member);
+    bool is_managed = s->active == member && !s->is_observed;
+    if (is_managed && p->instance != INSTANCE_ABSENT)
+        set_instance(core, member, INSTANCE_MANAGED, effects);
+    if (is_managed && p->monitor == MONITOR_NONE)
+        p->instance = INSTANCE_MANAGED;
+    p->was_down &= !is_managed;
+    if (is_managed || m->step == STEP_STOPPING || core_node(core, m->node)->reach != REACH_UP) {
+        p->due_ms = p->order != 0 ? core->at_ms : p->due_ms;
+        p->order = 0;
+        return;
+    }
+    if (p->order != 0 && core->at_ms >= p->due_ms)
+        end_probe(core, member, "no answer in time", effects);
+    if (p->order == 0 && is_due(core, member)) {
+        p->order = core->index;
+        p->begun_ms = core->at_ms;
+        p->due_ms = core->at_ms + ANSWER_MS;
+    }
+    if (p->monitor == MONITOR_NONE)
+        judge_without_monitor(core, member, effects);
+}
+
+/* A second primary is demoted only soon after its boot. A later one was promoted by a person, and
+ * may have the writes that count. */
+static void review_replica(struct core *core, const struct replication *r, int32_t member)
+{
+    const struct service *s = core_service(core, r->service);
+    struct member_probe *p = change(core, member);
+    if (p->instance == INSTANCE_UNPROBED) {
+        p->instance = INSTANCE_MANAGED;
+        p->due_ms = s->active == NONE ? 0 : core->at_ms + BOOTING_MS;
+    }
+    if (s->active == member || core_member(core, member)->step == STEP_STOPPING)
+        p->due_ms = 0;
+    if (core->at_ms >= p->due_ms || s->active == NONE || s->phase != PHASE_STEADY ||
+        replication_replica(core, r, member)->position.role != POSITION_PRIMARY ||
+        replication_replica(core, r, s->active)->position.role != POSITION_PRIMARY)
+        return;
+    p->due_ms = 0;
+    core_change_member(core, core_member(core, member))->unconfirmed_stop_ms = core->at_ms;
+}
+
+bool probe_review(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    bool is_changed = false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
+         i++) {
+        uint8_t before = probe_of(core, i)->instance;
+        if (r != NULL)
+            review_replica(core, r, i);
+        else
+            review_member(core, i, effects);
+        is_changed |= probe_of(core, i)->instance != before;
+    }
+    return is_changed;
+}
+
+int64_t probe_next_ms(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int64_t next_ms = NEVER_MS;
+    if (!probe_applies(core, service))
+        return next_ms;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member_probe *p = probe_of(core, i);
+        bool awaits_checks = p->monitor == MONITOR_NONE && p->instance == INSTANCE_UNPROBED;
+        int64_t due_ms = awaits_checks ? p->begun_ms + PLACING_MS : p->due_ms;
+        if (due_ms > core->at_ms && due_ms < next_ms)
+            next_ms = due_ms;
+    }
+    return next_ms;
+}
+
+/* ---------------------------------------------------------------- events */
+
+void probe_note_address(struct core *core, int32_t member, bool has_address)
+{
+    if (core->rules < RULES_PROBE || probe_of(core, member)->has_address == has_address)
+        return;
+    struct member_probe *p = change(core, member);
+    p->has_address = has_address;
+    p->is_new |= has_address;
+    if (p->monitor == MONITOR_AGENT && p->order == 0)
+        p->due_ms = core->at_ms;
+    note_change(core, member);
+}
+
+void probe_note_stop(struct core *core, int32_t member, bool is_done)
+{
+    const struct member_probe *p = probe_of(core, member);
+    if (!probe_applies(core, core_member(core, member)->service) || p->instance == INSTANCE_ABSENT)
+        return;
+    if (is_done)
+        change(core, member)->instance = INSTANCE_MANAGED;
+    note_change(core, member);
+}
+
+static void forget_member(struct core *core, int32_t member)
+{
+    bool has_address = probe_of(core, member)->has_address;
+    if (!core_member(core, member)->has_more)
+        return;
+    memset(change(core, member), 0, sizeof(struct member_probe));
+    change(core, member)->has_address = change(core, member)->is_new = has_address;
+}
+
+void probe_note_boot(struct core *core, int32_t node)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        if (!has_roles(core, core_service(core, core_member(core, i)->service)))
+            continue;
+        forget_member(core, i);
+        note_change(core, i);
+    }
+}
+
+void probe_forget(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        forget_member(core, i);
+}
+
+void probe_assume_managed(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
+         i++)
+        change(core, i)->instance = INSTANCE_MANAGED;
+}

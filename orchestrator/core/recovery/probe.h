@@ -1,0 +1,46 @@
+/* PROBE-FIRST: these functions find out whether a member runs, or is promoted, although Ephor has
+ * not ordered that. rules/instances.h draws the conclusions.
+ *
+ * The monitor of an agent decides. Without one, the checks show whether a service with
+ * run = "active" runs, and an address that Ephor has not added marks the previous master. A member
+ * of which nothing is certain counts as active until it is stopped or demoted. */
+#ifndef CORE_RECOVERY_PROBE_H
+#define CORE_RECOVERY_PROBE_H
+
+#include "orchestrator/core/core.h"
+
+enum { RULES_PROBE = 17 };
+
+/* A probe that is done has one of these texts. Any other means that the member is not active. */
+#define PROBE_ACTIVE "active"
+#define PROBE_BROKEN "broken"
+#define PROBE_NO_MONITOR "no monitor"
+
+static inline const struct member_probe *probe_of(const struct core *core, int32_t member)
+{
+    return &core_member_more(core, core_member(core, member))->probe;
+}
+
+/* Are its members probed? Those of a replicated service report their roles with their positions. */
+bool probe_applies(const struct core *core, int32_t service);
+
+enum signs { SIGNS_NONE, SIGNS_AWAITED, SIGNS_FAIL, SIGNS_PASS };
+/* Returns what those checks of a member say that could show whether it runs. */
+enum signs probe_read_checks(const struct core *core, int32_t member);
+
+/* Begins the probes that are due, and follows the checks. Returns whether a finding has changed. */
+bool probe_review(struct core *core, int32_t service, struct effects *effects);
+int64_t probe_next_ms(const struct core *core, int32_t service);
+void probe_outcome(struct core *core, const struct fact *f, struct effects *effects);
+
+void probe_note_address(struct core *core, int32_t member, bool has_address);
+void probe_note_stop(struct core *core, int32_t member, bool is_done);
+void probe_note_boot(struct core *core, int32_t node);
+
+/* All members are probed again before anything is started. */
+void probe_forget(struct core *core, int32_t service);
+
+/* No member is taken to be active by itself, as in a service that earlier rules have placed. */
+void probe_assume_managed(struct core *core, int32_t service);
+
+#endif

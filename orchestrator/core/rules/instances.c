@@ -1,0 +1,408 @@
+#include "orchestrator/core/rules/instances.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+
+/* Another cluster manager may start it again each time, and Ephor does not fight that. */
+enum { STOPS_MAX = 3, STOPS_WINDOW_MS = 3600000 };
+
+enum { RANK_FOLLOWER = 1, RANK_ADDRESS = 2, RANK_HEAD = 4, RANK_FOUND = 8 };
+
+#define FOR_EACH_MEMBER(s, i) \
+    for (int32_t i = (s)->member_first; (i) < (s)->member_first + (s)->member_count; (i)++)
+
+static const struct service *service_of(const struct core *core, int32_t member)
+{
+    return core_service(core, core_member(core, member)->service);
+}
+
+static enum instance_state instance_of(const struct core *core, int32_t member)
+{
+    if (member == NONE || !probe_applies(core, core_member(core, member)->service) ||
+        core_node_of(core, member)->fence == FENCE_DONE)
+        return INSTANCE_ABSENT;
+    return (enum instance_state)probe_of(core, member)->instance;
+}
+
+static bool may_be_active(const struct core *core, int32_t member)
+{
+    return instance_of(core, member) == INSTANCE_FOUND ||
+           instance_of(core, member) == INSTANCE_POSSIBLE;
+}
+
+static bool is_being_probed(const struct core *core, int32_t member)
+{
+    return instance_of(core, member) == INSTANCE_UNPROBED &&
+           probe_of(core, member)->failure[0] == '\0' &&
+           core_node_of(core, member)->reach != REACH_DOWN &&
+           !core_node_of(core, member)->is_seen_only;
+}
+
+/* The report of the node is outdated once Ephor holds the addresses. */
+static bool has_address(const struct core *core, int32_t member)
+{
+    if (member == NONE || !probe_of(core, member)->has_address ||
+        core_node_of(core, member)->reach != REACH_UP)
+        return false;
+    for (int32_t i = service_of(core, member)->vips; i != NONE; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->phase == VIP_HELD)
+            return false;
+    return true;
+}
+
+bool instances_is_pinned(const struct core *core, const struct service *s)
+{
+    int32_t service = core_member(core, s->active)->service,
+            node = core_member(core, s->active)->node;
+    bool is_pinned = has_address(core, s->active);
+    for (int32_t i = NONE; (i = dependency_next_follower(core, service, i)) != NONE;)
+        is_pinned |= has_address(core, dependency_member_on(core, i, node));
+    return is_pinned && !s->is_observed;
+}
+
+/* ---------------------------------------------------------------- adoption */
+
+int instances_rank(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    int32_t head = dependency_head(core, m->service);
+    int rank = instance_of(core, member) == INSTANCE_FOUND ? RANK_FOUND : 0;
+    rank |= has_address(core, member) ? RANK_ADDRESS : 0;
+    rank |= head != m->service && dependency_is_on(core, head, m->node) ? RANK_HEAD : 0;
+    for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
+        int32_t own = dependency_member_on(core, i, m->node);
+        rank |= has_address(core, own) ? RANK_ADDRESS : 0;
+        rank |= instance_of(core, own) == INSTANCE_FOUND ? RANK_FOLLOWER : 0;
+    }
+    return rank;
+}
+
+struct ranking {
+    int32_t best, equal; /* members, or NONE */
+    bool is_new;
+};
+
+/* A service without commands is where its address is. */
+static struct ranking rank_members(const struct core *core, const struct service *s)
+{
+    struct ranking r = {NONE, NONE, false};
+    FOR_EACH_MEMBER (s, i) {
+        if (activity_moves_by_command(s) ? instance_of(core, i) != INSTANCE_FOUND
+                                         : !has_address(core, i))
+            continue;
+        r.is_new |= probe_of(core, i)->is_new;
+        if (r.best == NONE || instances_rank(core, i) > instances_rank(core, r.best))
+            r = (struct ranking){i, NONE, r.is_new};
+        else if (instances_rank(core, i) == instances_rank(core, r.best))
+            r.equal = i;
+    }
+    return r;
+}
+
+/* A check that passes on every member may not depend on the service at all. */
+static bool is_certain(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    if (probe_of(core, member)->monitor != MONITOR_NONE ||
+        (instances_rank(core, member) & RANK_ADDRESS) != 0)
+        return true;
+    FOR_EACH_MEMBER (s, i)
+        if (probe_read_checks(core, i) == SIGNS_FAIL)
+            return true;
+    return false;
+}
+
+static bool needs_choice(const struct core *core, const struct service *s, struct rule_trace *trace,
+                         struct decision *d)
+{
+    struct ranking r = rank_members(core, s);
+    if (r.equal == NONE || !service_has_stop(s) ||
+        (s->fencing == FENCING_NONE && !is_certain(core, r.best)))
+        return false;
+    const char *first = core_node_of(core, r.best)->name,
+               *second = core_node_of(core, r.equal)->name;
+    if (s->is_observed)
+        rule_decide(d, trace, RULE_PROBE_FIRST, "it is active on both %s and %s: stop one of them",
+                    first, second);
+    else
+        rule_decide(
+            d, trace, RULE_PROBE_FIRST,
+            "it is active on both %s and %s: keep one with 'ephorctl failover %s --to NODE'", first,
+            second, service_name(s));
+    return true;
+}
+
+static bool awaits_probe(const struct core *core, int32_t service, struct rule_trace *trace,
+                         struct decision *d)
+{
+    FOR_EACH_MEMBER (core_service(core, service), i) {
+        if (!is_being_probed(core, i))
+            continue;
+        rule_decide(d, trace, RULE_WAITING, "finding out what runs on %s",
+                    core_node_of(core, i)->name);
+        return true;
+    }
+    for (int32_t i = NONE; (i = dependency_next_follower(core, service, i)) != NONE;)
+        if (awaits_probe(core, i, trace, d))
+            return true;
+    return false;
+}
+
+/* Only a new finding changes the place of an observed service, or it would undo each move that
+ * Ephor would make. */
+bool instances_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                      struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct service *head = core_service(core, dependency_head(core, service));
+    bool is_managed = s->active != NONE && !s->is_observed && activity_moves_by_command(s);
+    if (core->rules < RULES_PROBE || is_managed || head->phase != PHASE_STEADY ||
+        (head != s && head->active == NONE))
+        return false;
+    if (s->active == NONE &&
+        (awaits_probe(core, service, trace, d) || needs_choice(core, s, trace, d)))
+        return true;
+    struct ranking r = rank_members(core, s);
+    if (r.best == NONE || r.equal != NONE || !is_certain(core, r.best) ||
+        (s->active != NONE && !r.is_new))
+        return false;
+    if (!decide_is_allowed(core, service, trace, d))
+        return true;
+    rule_decide(d, trace, RULE_IN_PLACE, "%s",
+                !activity_moves_by_command(s) ? _("its address is there")
+                : s->run == RUN_ACTIVE        ? _("it already runs there")
+                                              : _("it is already promoted there"));
+    d->acts = true;
+    d->target = r.best;
+    return true;
+}
+
+void instances_note_placement(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    FOR_EACH_MEMBER (s, i) {
+        if (probe_of(core, i)->is_new)
+            core_change_member(core, core_member(core, i))->probe.is_new = false;
+        if (s->is_observed && i != s->active && service_has_stop(s) && may_be_active(core, i) &&
+            (s->cause != RULE_IN_PLACE || s->run != RUN_ACTIVE ||
+             probe_of(core, i)->monitor != MONITOR_NONE ||
+             probe_read_checks(core, i) != SIGNS_FAIL))
+            journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
+                        "would %s it on %s, where it may be active (rule %d, %s)",
+                        s->run == RUN_ACTIVE ? "stop" : "demote", core_node_of(core, i)->name,
+                        RULE_PROBE_FIRST, rule_name(RULE_PROBE_FIRST));
+    }
+}
+
+/* ---------------------------------------------------------------- stops */
+
+bool instances_is_heir(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    if (instance_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE || s->is_tied ||
+        s->is_stop_failed || s->phase != PHASE_STEADY || s->active == NONE || s->active == member)
+        return false;
+    const struct member *active = core_member(core, s->active);
+    return active->verdict == STATE_CRITICAL && active->step == STEP_IDLE &&
+           core_node(core, active->node)->reach == REACH_UP &&
+           rank_members(core, s).best == member &&
+           core_member_more(core, core_member(core, member))->unconfirmed_stop_ms == 0 &&
+           core_is_fit(core, member, NULL);
+}
+
+static bool keeps_returning(const struct core *core, int32_t member)
+{
+    const struct budget *stops = &probe_of(core, member)->stops;
+    return stops->count > 0 &&
+           core_member_more(core, core_member(core, member))->unconfirmed_stop_ms == 0 &&
+           budget_used(stops, stops->at_ms[0], STOPS_WINDOW_MS) >= STOPS_MAX;
+}
+
+/* A follower without a place has to make way where its head does. */
+static bool is_surplus(const struct core *core, int32_t member)
+{
+    if (!may_be_active(core, member))
+        return false;
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    int32_t head = dependency_head(core, m->service),
+            target = s->phase == PHASE_STEADY ? NONE : s->target;
+    if (s->is_observed || !service_has_stop(s) || member == s->active || member == target)
+        return false;
+    if (s->active == NONE && target == NONE)
+        return head != m->service && is_surplus(core, dependency_member_on(core, head, m->node));
+    return !instances_is_heir(core, member);
+}
+
+/* Returns why Ephor can neither probe nor stop a member that may be active, or NULL. */
+static const char *find_obstacle(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    struct decision unused;
+    if (node->reach == REACH_DOWN || node->is_seen_only)
+        return _("unreachable over SSH");
+    if (instance_of(core, member) == INSTANCE_UNPROBED)
+        return is_being_probed(core, member) ? NULL : probe_of(core, member)->failure;
+    if (core_member_more(core, m)->failed_stops > 0)
+        return service_of(core, member)->run == RUN_ACTIVE ? _("its stop has failed")
+                                                           : _("its demotion has failed");
+    if (decide_is_held(core, m->node, m->service, NULL, &unused))
+        return _("paused or frozen");
+    return keeps_returning(core, member) ? _("something keeps starting it") : NULL;
+}
+
+static bool awaits_dependant(const struct core *core, const struct member *m)
+{
+    if (!core_service(core, m->service)->is_tied)
+        return false;
+    for (int32_t i = core_node(core, m->node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        if ((!is_being_probed(core, i) && !is_surplus(core, i)) || find_obstacle(core, i) != NULL)
+            continue;
+        for (int32_t s = NONE; (s = dependency_next(core, core_member(core, i)->service,
+                                                    DEPENDENCY_REQUIRES, s)) != NONE;)
+            if (s == m->service)
+                return true;
+    }
+    return false;
+}
+
+bool instances_prepare_stop(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    if (core_member_more(core, m)->unconfirmed_stop_ms == 0 && is_surplus(core, member) &&
+        !keeps_returning(core, member)) {
+        core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms;
+        if (instance_of(core, member) == INSTANCE_FOUND)
+            budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);
+    }
+    return core_member_more(core, m)->unconfirmed_stop_ms == 0 || !awaits_dependant(core, m);
+}
+
+/* ---------------------------------------------------------------- starts */
+
+static enum rival judge_rival(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    if (member == s->active || !service_has_stop(s) ||
+        (instance_of(core, member) != INSTANCE_UNPROBED && !may_be_active(core, member)))
+        return RIVAL_NONE;
+    return find_obstacle(core, member) == NULL ? RIVAL_PASSING : RIVAL_LASTING;
+}
+
+static void describe_rival(const struct core *core, int32_t member, char text[LINE_SIZE])
+{
+    const struct node *node = core_node_of(core, member);
+    const struct service *s = service_of(core, member);
+    char obstacle[LINE_SIZE / 2];
+    text_copy_words(obstacle, sizeof(obstacle), find_obstacle(core, member));
+    if (node->reach == REACH_DOWN)
+        text_format(text, LINE_SIZE,
+                    _("it may be active on %s, which is unreachable over SSH; if that is off, run "
+                      "'ephorctl fence %s --done'"),
+                    node->name, node->name);
+    else if (instance_of(core, member) == INSTANCE_FOUND)
+        text_format(text, LINE_SIZE, _("it is active on %s, too (%s): stop it there"), node->name,
+                    obstacle);
+    else if (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL)
+        text_format(text, LINE_SIZE, _("it may be active on %s, too (%s)"), node->name, obstacle);
+    else
+        text_format(text, LINE_SIZE,
+                    _("it may be active on %s (%s); if not, run 'ephorctl failover %s --stopped'"),
+                    node->name, obstacle, service_name(s));
+}
+
+enum rival instances_find_rival(const struct core *core, int32_t target, struct rule_trace *trace,
+                                struct decision *d)
+{
+    const struct service *s = service_of(core, target);
+    int32_t passing = NONE;
+    char text[LINE_SIZE];
+    if (!probe_applies(core, core_member(core, target)->service) || s->fencing == FENCING_NONE)
+        return RIVAL_NONE;
+    FOR_EACH_MEMBER (s, i) {
+        enum rival rival = i == target ? RIVAL_NONE : judge_rival(core, i);
+        if (rival == RIVAL_LASTING) {
+            describe_rival(core, i, text);
+            rule_decide(d, trace, RULE_PROBE_FIRST, "%s", text);
+            return rival;
+        }
+        passing = rival == RIVAL_PASSING ? i : passing;
+    }
+    /* Without an active member, only the move itself decides which instances are to be stopped. */
+    if (passing == NONE || s->is_observed || (s->active == NONE && s->phase == PHASE_STEADY))
+        return RIVAL_NONE;
+    rule_decide(d, trace, RULE_WAITING, "making sure that it is not active on %s",
+                core_node_of(core, passing)->name);
+    return RIVAL_PASSING;
+}
+
+/* An agent promotes the active member again after its restart. */
+bool instances_restart_activates(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    if (s->active != member)
+        return false;
+    FOR_EACH_MEMBER (s, i)
+        if (s->run == RUN_ACTIVE || probe_of(core, i)->monitor == MONITOR_AGENT)
+            return true;
+    return false;
+}
+
+bool instances_refuse_move(struct core *core, int32_t target, const struct fact *f,
+                           char reply[LINE_SIZE], struct effects *effects)
+{
+    const struct service *s = service_of(core, target);
+    struct decision d;
+    /* A person who was asked about the active member has said nothing about the others. */
+    bool is_declared = f->request.is_stopped &&
+                       decide_skippable_stop(core, core_member(core, target)->service) == NULL;
+    if ((s->active == NONE && f->request.node[0] == '\0' && needs_choice(core, s, NULL, &d)) ||
+        (!is_declared && instances_find_rival(core, target, NULL, &d) == RIVAL_LASTING)) {
+        text_copy(reply, LINE_SIZE, d.text);
+        return true;
+    }
+    FOR_EACH_MEMBER (s, i) {
+        if (i == target || !is_declared || judge_rival(core, i) != RIVAL_LASTING)
+            continue;
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "declared stopped on %s by %s", core_node_of(core, i)->name, f->request.author);
+        if (core_node_of(core, i)->reach == REACH_UP)
+            unconfirmed_stop_forget(core, i);
+        else
+            unconfirmed_stop_note(core, i);
+        probe_note_stop(core, i, true);
+    }
+    return false;
+}
+
+enum state instances_problem(const struct core *core, int32_t service, char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, service);
+    enum state state = STATE_OK;
+    struct decision d;
+    if (s->active == NONE || !probe_applies(core, service))
+        return state;
+    if (s->is_observed && needs_choice(core, s, NULL, &d)) {
+        text_copy(text, LINE_SIZE, d.text);
+        return STATE_CRITICAL;
+    }
+    FOR_EACH_MEMBER (s, i) {
+        bool is_found = instance_of(core, i) == INSTANCE_FOUND;
+        if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING ||
+            (is_found ? s->is_observed : s->fencing == FENCING_NONE))
+            continue;
+        state = is_found && s->fencing != FENCING_NONE ? STATE_CRITICAL : STATE_WARNING;
+        describe_rival(core, i, text);
+    }
+    return state;
+}

@@ -1,0 +1,64 @@
+#include "orchestrator/core/verdicts/service_state.h"
+
+#include "orchestrator/core/addresses/vip_visibility.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/spread.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
+
+/* A service without an active member may be serving its clients until Ephor has looked. */
+static bool is_unexplored(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (s->rule == RULE_WAITING || s->rule == RULE_NONE)
+        return true;
+    if (core->rules < RULES_PROBE || s->verdict != STATE_UNKNOWN || s->from != NONE)
+        return false;
+    if (s->phase == PHASE_COMPARING)
+        return true;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (probe_applies(core, service) && (s->rule == RULE_ORDERED || s->rule == RULE_TOGETHER) &&
+            (probe_of(core, i)->instance == INSTANCE_FOUND ||
+             (probe_of(core, i)->instance == INSTANCE_UNPROBED &&
+              core_node_of(core, i)->reach != REACH_DOWN)))
+            return true;
+    return false;
+}
+
+enum state service_state_judge(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    enum state state = STATE_OK;
+    if (s->is_spread)
+        return spread_state(core, service);
+    if (s->active == NONE)
+        return is_unexplored(core, service) ? STATE_UNKNOWN : STATE_CRITICAL;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (s->run == RUN_EVERYWHERE && core_member(core, i)->verdict == STATE_CRITICAL)
+            state = STATE_WARNING;
+    char problem[LINE_SIZE];
+    enum state of_rivals = instances_problem(core, service, problem);
+    if (of_rivals == STATE_WARNING || s->phase != PHASE_STEADY ||
+        unconfirmed_stop_find(core, s) != NONE ||
+        replication_problem(core, service, problem) != NULL)
+        state = STATE_WARNING;
+    for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next) {
+        const struct vip *vip = core_vip(core, v);
+        if (site_vip_is_unused(core, vip))
+            continue;
+        bool is_withheld = vip->denied_ms > 0 || vip->is_foreign;
+        if (vip_is_down(core, vip) || vip_is_missing(core, vip) || (is_withheld && !s->is_observed))
+            return STATE_CRITICAL;
+        if (vip->phase != VIP_HELD && !s->is_observed)
+            state = STATE_WARNING;
+    }
+    if (of_rivals == STATE_CRITICAL || replication_takes_no_writes(core, service))
+        return STATE_CRITICAL;
+    enum state active =
+        health_state(health_of_member(core, s->active), core_member(core, s->active)->verdict);
+    return active == STATE_OK ? state : active;
+}
