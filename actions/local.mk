@@ -21,7 +21,7 @@ actions/programs.c: $(SHELL_PARTS)
 	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
 	    "order memory agent order" \
 	    "ready memory agent ready" "roll memory roll" \
-	    "check agent check" "copy copy" "start start" "watch memory watch"; do \
+	    "check memory agent check" "copy copy" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \

@@ -105,6 +105,12 @@ check-kernel: ephor-node
 	    sh -c "$${RUN:-/usr/bin/python3 $(srcdir)/tests/actor/test_kernel_guard.py}" || exit; \
 	done
 
+# The example of doc/from-pacemaker.md on two emulated machines.
+.PHONY: check-drbd
+check-drbd: all
+	$(srcdir)/tests/platforms/kernel.sh $(builddir)/kernels bookworm
+	python3 $(srcdir)/tests/lab/drbd.py --build $(builddir) --once --limit 1800
+
 # The archive and the packages, built and used on fresh installations of Debian; needs root and debootstrap.
 # Only some: PARTS="amd64 install", RELEASES="trixie".
 .PHONY: check-packages

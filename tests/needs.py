@@ -16,6 +16,7 @@ PACKAGES = {
     "debootstrap": "debootstrap",
     "dig": "bind9-dnsutils",
     "dnsmasq": "dnsmasq-base",
+    "drbdadm": "drbd-utils",
     "etcd": "etcd-server",
     "fence_ipmilan": "fence-agents",
     "fish": "fish",

@@ -5,9 +5,12 @@
 #              load | memory | process NAME | disk PATH... | file PATH
 #              agent SERVICE ocf:PROVIDER:TYPE NAME=VALUE...    "monitor" of a resource agent
 #              agent SERVICE systemd:UNIT                       the same of a unit
+#            00 MEMBERS COUNT        the next agent promotes one of so many members. The word "logged" says that
+#                                    the cluster has recorded its "sole". Gates from earlier versions refuse only this.
 #   node:    ready
 #            NUMBER|TEXT             a piece of what it says, with \036 for each end of a line
 #            NUMBER!TEXT             the first line of its standard error, or the reason that an agent gives
+#            NUMBER^SCORE COPIES     of such an agent: its promotion score or "unset", and see count_copies
 #            NUMBER=STATUS           how it ended
 #            NUMBER.                 and all of it was told
 #            NUMBER?WHY              it was not begun
@@ -90,9 +93,26 @@ ask_agent() ( # agent SERVICE ocf:PROVIDER:TYPE NAME=VALUE...
         export "OCF_RESKEY_$word"
     done
     export OCF_RESKEY_CRM_meta_interval=0
-    # shellcheck disable=SC2154 # of agent.sh
-    run $within "$agent" monitor
+    run monitor 5>&3
 )
+# shellcheck disable=SC2034,SC2154 # of agent.sh and memory.sh
+monitor() {
+    dir=/run/ephor mask=$(umask)
+    umask 077
+    case $OCF_RESOURCE_INSTANCE in *[!0-9A-Za-z._-]*) return 2 ;; esac
+    if find_memory; then
+        remember "clones.$OCF_RESOURCE_INSTANCE" "$members"
+        use_crm_tools "$members"
+    fi
+    umask "$mask"
+    $within "$agent" monitor 5>&-
+    status=$?
+    [ -n "${EPHOR_SCORE:-}" ] || return $status
+    count_copies "$logged"
+    recall "score.$OCF_RESOURCE_INSTANCE"
+    printf '%s\n' "$n^${found:-unset} $copies" >&5
+    return $status
+}
 # These need no program.
 tell_load() {
     read -r load </proc/loadavg
@@ -110,6 +130,7 @@ tell_memory() {
 
 exec 3>&1
 echo ready
+next_members='' next_logged=''
 while read -r n seconds count; do
     case $n$seconds$count in '' | *[!0-9]*) exit 1 ;; esac
     set --
@@ -117,6 +138,8 @@ while read -r n seconds count; do
         IFS= read -r word || exit 1
         set -- "$@" "$word"
     done
+    [ "$n" != 00 ] || { next_members=$seconds next_logged=${1:-}; continue; }
+    members=$next_members logged=$next_logged next_members='' next_logged=''
     allowed_check "$@" || { printf '%s\n' "$n?$why"; continue; }
     within=${limit:+$limit $seconds}
     case ${1:-} in

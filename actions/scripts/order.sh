@@ -3,6 +3,7 @@
 #   leader: EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC [PARAMC [CLUSTER [repair]]]   CLUSTER, if asked for it
 #           then ARGC lines, one argument each, and PARAMC lines NAME=VALUE
 #   node:   output lines of the command, each behind "| "
+#           sole            before "exit": an agent has promoted or demoted a member without a current replica
 #           exit N          how it ended (or how the same order ended before: never done twice)
 #           unknown         the same order was begun before and its end is not known
 #           late            too late by this node's clock, nothing was done
@@ -97,26 +98,18 @@ if [ "${found:-0}" -gt "$ready" ]; then
     *" rejoin "*) set -- /bin/sh -c 'echo "the previous command has only just ended: repeat the rejoin"; exit 1' ;;
     esac
 fi
+verb='' copies=''
 case ${1:-} in ocf:*)
     verb=$2
     if ! use_agent "$1" "$key" "$timeout"; then # as the agent says it of what it needs
         set -- /bin/sh -c 'echo "ocf-exit-reason:$0"; exit 5' "$why"
     else
-        # Some take no part in this unless they hear that one member leads. Not when a standby starts: they
-        # would wait for word of who that is, and forget whom they follow.
-        case $verb in promote | demote | restart-promoted)
-            for word in promotable=true clone_node_max=1 master_max=1 master_node_max=1 promoted_max=1 \
-                promoted_node_max=1; do
-                export "OCF_RESKEY_CRM_meta_$word"
-            done ;;
-        esac
+        recall "clones.$key" # from check.sh, unless this is the first contact since the boot
+        case $verb in promote | demote | restart-promoted) set_promotable; found=${found:-2} ;; esac
+        use_crm_tools "$found"
+        [ "$verb" != demote ] || count_copies
         # shellcheck disable=SC2154 # of agent.sh
-        case $verb in
-        restart) set -- /bin/sh -c '"$0" stop && "$0" start' "$agent" ;;
-        restart-promoted) # not all of them stop what is promoted; how that ends, stop tells
-            set -- /bin/sh -c '"$0" demote; "$0" stop && "$0" start && "$0" promote' "$agent" ;;
-        *) set -- "$agent" "$verb" ;;
-        esac
+        set -- /bin/sh -c "$ocf_action" "$agent" "$verb"
     fi ;;
 esac
 # During a shutdown, systemd has queued this stop behind the handover, which waits for this command.
@@ -160,4 +153,6 @@ done
 [ "$repair" = repair ] || remember "order.$key" "$order $status $e"
 cat "$out"
 rm -f "$pipe" "$out"
+case $verb in *promote*) count_copies ;; esac
+[ "$copies" != sole ] || say sole
 say "exit $status"

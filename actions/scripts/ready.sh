@@ -133,6 +133,7 @@ can_run() { # WORD...
     systemd:*) can_run systemctl start "${1#*:}"; return ;;
     ocf:*)
         use_agent "$1" ephor 15 || return 1
+        [ "${2:-}" != promote ] || members=2
         [ "${2:-}" != validate-all ] || would_start "$@"
         return ;;
     esac
@@ -154,6 +155,7 @@ would_start() { # ocf:PROVIDER:TYPE validate-all NAME=VALUE...
             case ${word%%=*} in '' | *[!0-9A-Za-z_]*) exit 0 ;; esac
             export "OCF_RESKEY_$word"
         done
+        set_clone "$members"
         ${limit:+timeout 15} "$agent" validate-all 2>&1 </dev/null
     )
     case $? in 5) why="not installed" ;; 6) why="not configured" ;; *) return 0 ;; esac
@@ -329,7 +331,7 @@ say_warnings() { # WORDS
     [ -z "$warning$hint" ] || say "${warning:-$hint}"
 }
 
-reason='' names='' idle=yes # with nothing to hold or run
+reason='' names='' members='' idle=yes # with nothing to hold or run
 while read -r verb a b; do
     case $verb in
     address)
@@ -350,7 +352,7 @@ while read -r verb a b; do
     end)
         [ -n "$reason$idle" ] || can_remember || reason=$why
         if [ -n "$reason" ]; then say "unready $reason"; else say_warnings "$a $b"; say ready; fi
-        reason='' names='' idle=yes
+        reason='' names='' members='' idle=yes
         ;;
     *) exit 1 ;;
     esac

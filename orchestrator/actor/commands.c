@@ -5,6 +5,7 @@
 #include "orchestrator/actor/commands.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/agent_scores.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
@@ -148,6 +149,8 @@ static void read_exit(struct pending_order *pending, const char *text)
     int64_t status;
     if (!text_parse_int(text, 0, 255, &status))
         status = -1;
+    if (pending->is_sole && !pending->is_repair)
+        agent_scores_note_sole(pending->actor, pending);
     if (status == NO_SUCH_PROGRAM && ocf_is_unit(pending->order->argv[0])) {
         status = OCF_NOT_INSTALLED;
         text_copy(pending->output, sizeof(pending->output), OCF_OLD_GATE);
@@ -179,6 +182,8 @@ static void on_line(void *data, const char *line)
         mask_sanitize(pending->output, sizeof(pending->output), copy + 2, strlen(copy + 2));
     else if (text_starts_with(copy, "ready ") && !pending->ready.is_received)
         read_ready(pending, copy + 6);
+    else if (strcmp(copy, "sole") == 0)
+        pending->is_sole = true;
     else if (text_starts_with(copy, "exit "))
         read_exit(pending, copy + 5);
     else if (strcmp(copy, "late") == 0)

@@ -4,6 +4,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/actor.c \
 	orchestrator/actor/actor.h \
 	orchestrator/actor/agent_roles.c \
+	orchestrator/actor/agent_scores.c orchestrator/actor/agent_scores.h \
 	orchestrator/actor/announce_address.c \
 	orchestrator/actor/beat.c \
 	orchestrator/actor/beat.h \

@@ -35,6 +35,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     uint64_t first_version;                 /* of the orders of this term that have it */
     int64_t promises_end_ms; /* RELEASE: no promise is later than this; 0: not known yet */
     int64_t kept_ms;         /* HOLD: when a partner last said that it is kept; 0: none has */
+    bool is_sole;            /* The node has said so; see order.sh. */
     bool is_repair;          /* A keeper orders it: see quorum/pair/repairs.h. */
     bool is_for_any_boot;    /* The log need not know that its node has booted. */
     bool is_absent;          /* HOLD: the newest `held` has not named it */

@@ -282,7 +282,8 @@ void readiness_restart(struct actor *actor)
     for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
         readiness_cancel(node);
     for (size_t i = 0; i < actor->member_count; i++)
-        actor->findings[i].is_known = false;
+        actor->findings[i].is_known = actor->findings[i].is_scored =
+            actor->findings[i].awaits_score = false;
 }
 
 size_t readiness_find_member(const struct actor_node *node, const char *name)

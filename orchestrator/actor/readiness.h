@@ -16,6 +16,10 @@ struct finding {                    /* could this member take its service over? 
     bool is_declined : 1; /* by its resource agent, which is asked whether that has changed */
     bool is_of_setup : 1; /* the text is what replication.verify has found */
     bool has_led : 1;     /* its resource agent has said so since it is the active member */
+    bool is_scored : 1; /* The last three fields were reported in this term; see agent_scores.h. */
+    bool awaits_score : 1;
+    uint8_t scored_role, copies;
+    uint32_t score;
 };
 
 /* Both are taken; few is the policy without services, members and checks. NULL: none. */

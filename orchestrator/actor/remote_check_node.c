@@ -3,6 +3,7 @@
 #include "orchestrator/actor/remote_check.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/agent_scores.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/log.h"
@@ -154,6 +155,8 @@ static void on_answer(struct actor_node *node, struct remote_check *remote_check
         keep(&remote_check->out, text);
     } else if (mark == '!') {
         keep(&remote_check->err, text);
+    } else if (mark == '^') {
+        agent_scores_read(node, remote_check->member, text);
     } else if (mark == '=') {
         on_status(remote_check, text);
     } else if (mark == '.') {
@@ -243,7 +246,9 @@ static bool send_words(struct actor_node *node, const struct remote_check *remot
     char line[64];
     text_format(line, sizeof(line), "%u %lld %zu", remote_check->line,
                 (long long)(remote_check->timeout_ms + 999) / 1000, check->n_argv);
-    bool fits = channel_send(node->remote_checks.channel, line);
+    bool fits = (check->kind != EPHOR__CHECK_KIND__NODE_AGENT ||
+                 agent_scores_prepare(node, check->target)) &&
+                channel_send(node->remote_checks.channel, line);
     for (size_t i = 0; i < check->n_argv && fits; i++)
         fits = channel_send(node->remote_checks.channel, check->argv[i]);
     return fits;

@@ -85,6 +85,10 @@ struct census_change { /* of what all observers say about one check; see struct 
     uint32_t item_state;
 };
 
+/* An agent's promotion score of N is SCORE_ZERO + N. A negative one counts as withdrawn. */
+enum { SCORE_UNSET, SCORE_WITHDRAWN, SCORE_ZERO };
+enum copies { COPIES_UNKNOWN, COPIES_SOLE, COPIES_REPLICATED }; /* of a member's newest data */
+
 struct member_ready { /* of the member of this service on one node, as that node says */
     const char *service;
     const char *text;    /* why it could not take over; "": it could */
@@ -92,6 +96,9 @@ struct member_ready { /* of the member of this service on one node, as that node
     bool has_address;    /* See struct member_probe. */
     bool is_hint;        /* See struct member_more for these two. */
     const char *warning; /* NULL: It is unchanged. */
+    bool is_of_agent;    /* The report has only the following. */
+    uint32_t score;
+    enum copies copies;
 };
 
 struct member_position { /* what the position command of one member printed: position.h */

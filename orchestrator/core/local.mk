@@ -36,6 +36,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/replication/rejoin.c orchestrator/core/replication/rejoin.h \
 	orchestrator/core/replication/replication.c orchestrator/core/replication/replication.h \
 	orchestrator/core/replication/replication_health.c \
+	orchestrator/core/replication/scores.c orchestrator/core/replication/scores.h \
 	orchestrator/core/replication/standbys.c orchestrator/core/replication/standbys.h \
 	orchestrator/core/rules/address_check.c orchestrator/core/rules/address_check.h \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/address_loss.h \

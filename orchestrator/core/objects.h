@@ -295,6 +295,8 @@ struct member_more { /* More state, for members that have failed or were restart
     char unready[TEXT_SIZE]; /* why it could not take over, as its node reports; "": It could. */
     char warning[LINE_SIZE]; /* This flaw of its node may do no harm, so no rule reads it. */
     bool is_hint; /* The warning matters only while the member fails, which it may explain. */
+    bool has_sole_copy, accepts_loss; /* See scores.h for these three. */
+    uint32_t score;
 };
 
 struct tie {
@@ -310,6 +312,7 @@ struct service {
         bool is_spread;   /* It is active/active: its addresses are on all fit members. */
         bool is_observed; /* Actions are only reported, and not carried out. */
         bool can_promote, can_demote; /* These use start_timeout_ms and stop_timeout_ms. */
+        bool has_scores;              /* A resource agent promotes it; see scores.h. */
         uint8_t fencing;              /* enum fencing */
         bool awaits_after;            /* A move lasts until the hook after it has ended. */
         bool takes_vips_first;        /* It is started after its addresses have arrived. */

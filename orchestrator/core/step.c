@@ -11,6 +11,7 @@
 #include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/recovery/restart.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
@@ -235,8 +236,13 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
                       service_name(s), core_service_phase(core, i));
         return;
     }
+    int32_t accepted = f->request.accepts_loss
+                           ? dependency_member_on(core, i, core_find_node(core, f->request.node))
+                           : NONE;
+    scores_accept_loss(core, s, accepted);
     int32_t target = failover_target(core, i, f->request.node, reply);
     target = promotion_for_request(core, i, target, f, reply);
+    scores_accept_loss(core, s, NONE);
     if (target == NONE || lacks_declaration(core, i, f, reply)) {
         journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, service_name(s),
                     "failover requested by %s: %s", f->request.author, reply);
@@ -261,6 +267,7 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
                 f->request.reason[0] ? ": " : "", f->request.reason);
     text_format(reply, sizeof(reply), "to %s: requested by %s", to, f->request.author);
     apply_declaration(core, i, f, effects);
+    scores_accept_loss(core, s, accepted);
     move_compare_prepare(core, i, f);
     move_begin(core, i, target, RULE_OPERATOR, reply, effects);
     stale_service(core, i);

@@ -143,6 +143,14 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
                                            .has_address = m->members[i]->has_address,
                                            .is_hint = warning != NULL && warning->is_hint,
                                            .warning = warning == NULL ? NULL : warning->text};
+        const Ephor__AgentScore *score = m->members[i]->score;
+        if (score == NULL)
+            continue;
+        if (score->copies > COPIES_REPLICATED)
+            return false;
+        members[i].is_of_agent = true;
+        members[i].score = score->score;
+        members[i].copies = (enum copies)score->copies;
     }
     fact->kind = FACT_READY;
     fact->ready.controller = m->controller;

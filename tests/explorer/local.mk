@@ -54,6 +54,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/diagnosis/lockout.c orchestrator/diagnosis/outage.c \
 	orchestrator/core/verdicts/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
+	orchestrator/core/replication/scores.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/words.c
 
 check_PROGRAMS += explorer

@@ -198,6 +198,23 @@ def a_resource_agent_promotes_it_where_it_is_active(lab):
     wait_for("the other leads", lambda: leads(3 - first), 30)
 
 
+@scenario(tier="slow", settings=HASTY, edits=PROMOTABLE, settle=False, seconds=20,
+          needs=("/usr/lib/ocf/resource.d/heartbeat/Stateful",))
+def agent_without_a_score_is_not_promoted(lab):
+    lab.start()
+    await_standbys(lab)
+    standby = 3 - int(wait_for("one of them leads", lambda: lab.is_settled(lab.active()) and lab.active())[1])
+    lab.lab("on", standby, "sh", "-c", "echo - >/run/ephor/score.web")
+    reason = f"withdrawn the promotion score of n{standby}"
+    wait_for("the status says why", lambda: reason in lab.problems())
+    refusal = lab.ctl("failover", "web", "--to", f"n{standby}", "--yes", check=False)
+    claim(refusal.returncode != 0 and reason in refusal.stderr, f"{refusal}")
+    os.unlink(lab.path(f"n{standby}", "role"))  # The restart sets a new score.
+    await_standbys(lab)
+    lab.ctl("failover", "web", "--yes")
+    wait_for("the other leads", lambda: lab.is_settled(f"n{standby}"))
+
+
 def write_script(lab, name, text):
     """Below /run/node on both nodes."""
     for n in (1, 2):

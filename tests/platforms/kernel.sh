@@ -8,9 +8,10 @@
 #
 # The machine's clock counts instructions while it is busy, so that the slow emulation causes no timeouts. With
 # PROCESSORS=n it has that many processors instead of one, and the real time.
+# QEMU_OPTIONS and KERNEL_OPTIONS add options. Without a command, this only fetches the kernel.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-: "${3:?usage: kernel.sh FOLDER SUITE COMMAND...}"
+: "${2:?usage: kernel.sh FOLDER SUITE COMMAND...}"
 dir=$(realpath -m "$1/$2")
 readonly here dir suite=$2 arch=amd64 EXIT_SKIP=77 BOOT_MODULES=(virtio_pci virtio_rng 9pnet_virtio 9p overlay)
 shift 2
@@ -59,14 +60,16 @@ if [ "$(dpkg --print-architecture)" != $arch ] || ! hash qemu-system-x86_64 depm
     skip "this needs Debian on $arch with qemu-system-x86, kmod and xz-utils"
 fi
 [ -d "$dir/root" ] || fetch_kernel
+[ $# -gt 0 ] || exit 0
+read -ra options <<<"${QEMU_OPTIONS:-}"
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 make_initrd "$@"
 processors=(-icount shift=0)
 [ -z "${PROCESSORS:-}" ] || processors=(-smp "$PROCESSORS")
-qemu-system-x86_64 -accel tcg "${processors[@]}" -m 2048 -nic none -nodefaults -display none -no-reboot \
+qemu-system-x86_64 -accel tcg "${processors[@]}" -m 2048 -nic none -nodefaults -display none -no-reboot "${options[@]}" \
     -kernel "$dir"/root/boot/vmlinuz-* -initrd "$work/initrd.img" -device virtio-rng-pci \
-    -append 'console=ttyS0 loglevel=5 panic=-1 mitigations=off cryptomgr.notests' \
+    -append "console=ttyS0 loglevel=5 panic=-1 mitigations=off cryptomgr.notests ${KERNEL_OPTIONS:-}" \
     -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \
     -serial "file:$dir/console" -serial stdio -serial "file:$work/status" </dev/null | cat
 status=$(tr -dc 0-9 <"$work/status")

@@ -60,7 +60,8 @@ def list_parts(build: str) -> Parts:
                      "check_PROGRAMS=", "check_LIBRARIES=")
     return {**{part: list_scenarios(build, "slow", runner) for part, runner in LABS.items()},
             "contracts": list_contracts(build),
-            "agents": [script(build, "agent_systemd", 15, "actor/test_systemd_agent.py")],
+            "agents": [script(build, "agent_systemd", 15, "actor/test_systemd_agent.py"),
+                       script(build, "agent_scores", 5, "actor/test_scores.py")],
             "mongodb": [script(build, "real_database_mongodb_checks", 40, "protocols/test_mongodb.py")],
             "providers": [script(build, f"providers_{side.lower()}", 20, "providers/test_included.py", side)
                           for side in ("StandIn", "Bind", "Knot", "Moto")],

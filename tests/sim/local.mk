@@ -27,7 +27,7 @@ WHOLE_WORLD = \
 WHOLE_PRODUCT = \
 	orchestrator/actor/actor.c orchestrator/actor/agent_roles.c orchestrator/actor/announce_address.c \
 	orchestrator/actor/beat.c orchestrator/actor/node_logins.c orchestrator/actor/node_duties.c \
-	orchestrator/actor/commands.c orchestrator/actor/program_result.c \
+	orchestrator/actor/agent_scores.c orchestrator/actor/commands.c orchestrator/actor/program_result.c \
 	orchestrator/actor/remote_check_node.c orchestrator/actor/remote_checks.c \
 	orchestrator/actor/lease_channel.c orchestrator/actor/lease_reply.c orchestrator/actor/lease_sender.c \
 	orchestrator/actor/lease_promises.c orchestrator/actor/lease_ports.c \

@@ -45,6 +45,9 @@ static Ephor__Placement placement_of(const Ephor__Policy *policy, const Ephor__C
     if (check->kind == EPHOR__CHECK_KIND__PASSIVE || check->kind == EPHOR__CHECK_KIND__HOLDER ||
         check->kind == EPHOR__CHECK_KIND__COMPARE)
         return EPHOR__PLACEMENT__PLACEMENT_TYPE;
+    if (check->kind == EPHOR__CHECK_KIND__NODE_AGENT &&
+        policy->services[policy->members[check->target]->service]->restart_active != NULL)
+        return EPHOR__PLACEMENT__PLACEMENT_TYPE; /* The leader needs the promotion scores. */
     if (is_own_machine(node_of(policy, check)))
         return EPHOR__PLACEMENT__PLACEMENT_LOCAL;
     if (check->kind == EPHOR__CHECK_KIND__PLUGIN && !names_target(policy, check))

@@ -19,6 +19,7 @@
 #include "orchestrator/core/recovery/move_state.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
@@ -34,6 +35,8 @@
 
 static void phase_set(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
 {
+    if (phase == PHASE_STEADY)
+        scores_accept_loss(core, s, NONE);
     s->phase = (uint8_t)phase;
     s->since_ms = core->at_ms;
     s->deadline_ms = limit_ms == NEVER_MS ? NEVER_MS : core->at_ms + limit_ms;
@@ -366,6 +369,7 @@ static bool advance_fencing(struct core *core, int32_t service, struct effects *
 static bool advance_releasing(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
+    char why[TEXT_SIZE];
     if (foreign_address_return(core, service, effects))
         return true;
     if (!move_is_released(core, service))
@@ -383,6 +387,8 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
         phase_set(core, s, PHASE_STEADY, NEVER_MS);
     else if (move_is_old_node_back(core, s))
         begin_stop(core, service, effects);
+    else if (scores_forbid(core, s->target, why))
+        give_up_unstarted(core, service, why, effects);
     else if (move_compare_begin(core, service))
         return true;
     else if (move_takes_vips_first(core, s))

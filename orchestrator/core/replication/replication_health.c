@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/shutdown.h"
 
@@ -279,7 +280,7 @@ const char *replication_problem(const struct core *core, int32_t service, char t
     const struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
     if (r == NULL || !r->is_reported || s->phase != PHASE_STEADY || s->active == NONE)
-        return NULL;
+        return scores_problem(core, s, text);
     if (core_service_more(core, s)->is_contested)
         return data_hold_describe_copies(core, service, text);
     if (r->lost.is_known)

@@ -5,6 +5,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/lapses.h"
@@ -47,6 +48,8 @@ static void explain_restraint(const struct core *core, const struct service *s,
         rule_add(trace, d.rule, false, d.text);
     if (address_check_problem(core, s, text) != NULL)
         rule_add(trace, RULE_ADDRESS_CHECK, false, text);
+    if (scores_problem(core, s, text) != NULL)
+        rule_add(trace, RULE_NEWEST_DATA, false, text);
     if (lapses_problem(core, s, text) != NULL)
         rule_add(trace, RULE_LAPSES, false, text);
 }

@@ -8,6 +8,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
@@ -98,6 +99,8 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
     if (verdict_needs_reach(core, core_service(core, m->service)) && node->reach != REACH_UP)
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
                       node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
+    if (scores_forbid(core, member, reason))
+        return false;
     if (avoided_ms > 0)
         return refuse(reason, "%s could not take over and is tried again in %s%s%s", node->name,
                       rule_time_left(core, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
@@ -337,7 +340,8 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
                     rule_time_left(core, flaps_until_ms(core, member), wait));
     if (reason[0] == '\0' && r != NULL)
         text_copy_words(reason, TEXT_SIZE, replication_replica(core, r, member)->setup);
-    return reason[0] == '\0' && !replication_is_behind(core, member, reason);
+    return reason[0] == '\0' && !scores_forbid(core, member, reason) &&
+           !replication_is_behind(core, member, reason);
 }
 
 /* The checks of a stopped standby fail in any case. */
@@ -448,6 +452,10 @@ void fit_apply_ready(struct core *core, const struct fact *f, struct effects *ef
         int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
         if (member == NONE)
             continue;
+        if (f->ready.members[i].is_of_agent) {
+            scores_apply(core, member, &f->ready.members[i], effects);
+            continue;
+        }
         probe_note_address(core, member, f->ready.members[i].has_address);
         apply_warning(core, member, &f->ready.members[i], effects);
         bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);

@@ -2,6 +2,7 @@
 #include "orchestrator/core/rules/fit.h"
 
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
@@ -41,6 +42,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
         return better_member_penalty(core, a) < better_member_penalty(core, b);
     if (fit_left_until_ms(core, a) != fit_left_until_ms(core, b))
         return fit_left_until_ms(core, a) < fit_left_until_ms(core, b);
+    if (scores_compare(core, a, b) != 0)
+        return scores_compare(core, a, b) > 0;
     return x->priority > y->priority;
 }
 

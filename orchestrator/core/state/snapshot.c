@@ -200,11 +200,15 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
         visit_u8(v, &more.left_doublings, LEFT_DOUBLINGS_MAX + 1);
         visit_text(v, more.warning, sizeof(more.warning));
         visit_bool(v, &more.is_hint);
+        visit_bool(v, &more.has_sole_copy);
+        visit_bool(v, &more.accepts_loss);
+        visit_u32(v, &more.score);
     }
     bool has_more = more.unconfirmed_stop_ms != 0 || more.restarts.count > 0 || more.order != 0 ||
                     more.tries > 0 || more.falls.count > 0 || more.avoid_until_ms != 0 ||
                     more.unready[0] != '\0' || more.failed_stops > 0 || more.left_until_ms != 0 ||
                     more.left_doublings > 0 || more.warning[0] != '\0' || more.is_hint;
+    has_more |= more.has_sole_copy || more.accepts_loss || more.score != SCORE_UNSET;
     if (v->mode == VISIT_READ && has_more)
         *core_change_member(core, m) = more;
 }

@@ -1,6 +1,7 @@
 /* The policy fields of a core. */
 #include "orchestrator/machine/policy/policy_message.h"
 
+#include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/distribution.h"
@@ -52,6 +53,7 @@ static void fill_steps(const Ephor__Service *from, struct service *to,
     to->fencing = (uint8_t)from->fencing;
     to->can_promote = is_everywhere && is_there(from->promote);
     to->can_demote = is_everywhere && is_there(from->demote);
+    to->has_scores = to->can_promote && ocf_is_agent(from->promote->argv, from->promote->n_argv);
     if (to->can_promote)
         settings->start_timeout_ms = from->promote->timeout_ms;
     if (to->can_demote)
