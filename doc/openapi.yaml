@@ -362,6 +362,21 @@ paths:
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: By default the active one}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *done
+  /api/v1/adopt:
+    post:
+      tags: [act]
+      summary: Begin to take a service and its addresses over from Keepalived or Pacemaker
+      description: The fields cutover and reason of the service show the progress and the next step.
+      security: *needed
+      requestBody: &cutover {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, done: {type: boolean, default: false, description: 'A person vouches for the other program, as with --done of ephorctl'}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/hand-back:
+    post:
+      tags: [act]
+      summary: Begin to return a service to Keepalived or Pacemaker, with its addresses in place
+      security: *needed
+      requestBody: *cutover
+      responses: *done
   /api/v1/recheck:
     post:
       tags: [act]
@@ -651,6 +666,9 @@ components:
         since: {$ref: '#/components/schemas/Moment'}
         phase: {type: string, description: 'steady, or the current step of an action; following while it moves together with another service'}
         mode: {enum: [act, observe]}
+        cutover: {enum: [preparing, adopting, returning, ending, returned], description: 'Only during a cut-over and after a hand-back; adopting and returning wait for an operator'}
+        found_on: {type: string, description: 'Where an observed service really is, if Ephor would have moved it'}
+        together: {type: string, description: The service whose node it follows}
         active: {type: [string, 'null'], description: 'The nodes on which it is active: "n1, n3"'}
         rule: {type: integer, description: 'The number of the rule that decides; see ephord(8)'}
         rule_name: {type: string}

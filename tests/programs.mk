@@ -54,6 +54,7 @@ FAST_UNITS = \
 	test_core_step \
 	test_core_stop \
 	test_core_probe \
+	test_core_cutover \
 	test_core_shutdown \
 	test_core_ties \
 	test_core_verdict \
@@ -299,6 +300,7 @@ test_core_spread_SOURCES = tests/unit/test_core_spread.c
 test_core_step_SOURCES = tests/unit/test_core_step.c
 test_core_stop_SOURCES = tests/unit/test_core_stop.c
 test_core_probe_SOURCES = tests/recovery/test_core_probe.c
+test_core_cutover_SOURCES = tests/recovery/test_core_cutover.c
 test_core_shutdown_SOURCES = tests/recovery/test_core_shutdown.c
 test_core_ties_SOURCES = tests/unit/test_core_ties.c
 test_core_verdict_SOURCES = tests/unit/test_core_verdict.c

@@ -124,8 +124,11 @@ static int on_address(const struct nlmsghdr *message, void *data)
     holder_note_address(&system->holder, &address, is_marked);
     if (!is_marked)
         note_own_address(listing, header, address.device);
-    struct lease *lease = is_marked ? holder_find(&system->holder, &address) : NULL;
-    if (lease != NULL) {
+    struct lease *lease = holder_find(&system->holder, &address);
+    if (lease != NULL && !is_marked) {
+        lease->cutover.prefix = header->ifa_prefixlen;
+        lease->cutover.is_tentative = (header->ifa_flags & IFA_F_TENTATIVE) != 0;
+    } else if (lease != NULL) {
         lease->is_permanent |= lifetime_s(attributes) > INT32_MAX;
         lease->is_movable |= header->ifa_scope == RT_SCOPE_UNIVERSE;
     }
@@ -197,6 +200,27 @@ static void add_request(struct system *system, const struct lease *lease, bool i
         mnl_attr_put(request, IFA_CACHEINFO, sizeof(times), &times);
 }
 
+/* Neither the label nor the prefix of an address can be changed. The pin serves clients meanwhile.
+ * IPv4 may have the address with several prefixes, and a request without IFA_ADDRESS matches any.
+ */
+static void delete_foreign(struct system *system, struct lease *lease)
+{
+    const struct node_address *address = &lease->address;
+    int error = 0;
+    for (int i = 0; i < LIST_TRIES && error == 0; i++) {
+        struct nlmsghdr *request =
+            mnl_nlmsg_put_header(netlink_next(&system->routes, REQUEST_SIZE));
+        struct ifaddrmsg *header = mnl_nlmsg_put_extra_header(request, sizeof(*header));
+        request->nlmsg_type = RTM_DELADDR;
+        request->nlmsg_flags = NLM_F_REQUEST;
+        header->ifa_family = address->is_v6 ? AF_INET6 : AF_INET;
+        header->ifa_prefixlen = lease->cutover.prefix;
+        header->ifa_index = addresses_device_index(system, address->device);
+        mnl_attr_put(request, IFA_LOCAL, address->is_v6 ? 16 : 4, address->bytes);
+        error = netlink_send(&system->routes);
+    }
+}
+
 static const char *change(struct system *system, struct lease *lease)
 {
     char label[IFNAMSIZ];
@@ -204,6 +228,8 @@ static const char *change(struct system *system, struct lease *lease)
     if (is_set && !lease->address.is_v6 && !write_label(label, lease->address.device) &&
         !kernel_has_metrics())
         return "a device name of 15 characters needs Linux 4.18";
+    if (is_set && lease->cutover.task == TASK_TAKE && lease->is_foreign && lease->acquires)
+        delete_foreign(system, lease);
     /* Only adding it again moves it. That would cost an address of an earlier version its routes.
      */
     if (is_set && lease->place == PLACE_FIRST &&
@@ -211,7 +237,8 @@ static const char *change(struct system *system, struct lease *lease)
         add_request(system, lease, false);
         lease->place = PLACE_BEHIND;
     }
-    if (is_set && !lease->is_here && choose_scope(lease) == RT_SCOPE_HOST)
+    if (is_set && !lease->is_here && !lease->cutover.is_copy &&
+        choose_scope(lease) == RT_SCOPE_HOST)
         memory_record_early_address(system);
     add_request(system, lease, is_set);
     int error = netlink_send(&system->routes);

@@ -119,7 +119,7 @@ bool nat_follow_changes(struct system *system)
 {
     bool has_requests = false;
     FOR_EACH_LEASE (&system->holder, lease) {
-        if (lease->address_change == ADDRESS_STAYS)
+        if (lease->address_change == ADDRESS_STAYS || lease->cutover.is_copy)
             continue;
         bool leaves = lease->address_change == ADDRESS_DELETE;
         bool is_known = leaves ? lease->is_permanent || lease->held_kind == LEASE_GUARDED

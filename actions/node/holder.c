@@ -1,6 +1,7 @@
 /* The lines that a controller sends, and whether the node may carry them out. */
 
 #include "actions/node/holder_answers.h"
+#include "actions/node/holder_cutover.h"
 #include "actions/node/holder_hold.h"
 #include "actions/node/holder_leader.h"
 #include "actions/node/holder_leases.h"
@@ -105,7 +106,7 @@ static enum holder_need say_clock(struct holder *holder)
     return NEED_NOTHING;
 }
 
-static enum holder_need end_leave(struct holder *holder)
+static enum holder_need end_step(struct holder *holder)
 {
     (void)holder;
     return NEED_NOTHING;
@@ -114,7 +115,7 @@ static enum holder_need end_leave(struct holder *holder)
 static enum holder_need read_leave(struct holder *holder, const char *answer)
 {
     holder->may_leave = strcmp(answer, "go") == 0;
-    return holder->is_leaving ? holder_await(holder, NEED_LEAVE, end_leave) : NEED_NOTHING;
+    return holder->is_leaving ? holder_await(holder, NEED_LEAVE, end_step) : NEED_NOTHING;
 }
 
 static enum holder_need read_announce(struct holder *holder, char *rest)
@@ -273,6 +274,8 @@ static bool read_word(struct holder *holder, char *word)
 {
     if (word[0] == '%')
         return read_promise(holder, word + 1);
+    if (word[0] == '&')
+        return holder_read_cutover(holder, word + 1);
     if (word[0] != '*')
         return read_address(holder, word);
     if (!holder_read_peer(holder, word + 1)) /* It is not repeated, because it has a key. */
@@ -286,8 +289,11 @@ static const char *read_words(struct holder *holder, char *rest)
         !parse_date(next_word(&rest), &holder->line.cap_ms))
         return "malformed number";
     holder->listed_ms = 0;
-    FOR_EACH_LEASE (holder, lease)
+    FOR_EACH_LEASE (holder, lease) {
         lease->kind = LEASE_UNNAMED;
+        lease->cutover.task = TASK_NONE;
+        lease->cutover.is_copy = false;
+    }
     holder_forget_peers(holder);
     for (char *word = next_word(&rest); word[0] != '\0'; word = next_word(&rest))
         if (!read_word(holder, word))
@@ -351,7 +357,7 @@ static enum holder_need repair_listed(struct holder *holder)
         lease->until_ms = lease->valid_until_ms == INT64_MAX ? 0 : lease->valid_until_ms;
         is_damaged |= holder_may_restore_address(holder, lease);
     }
-    return is_damaged ? holder_extend(holder) : NEED_NOTHING;
+    return is_damaged ? holder_extend(holder) : holder_adjust_cutovers(holder, end_step);
 }
 
 static enum holder_need repair_if_leading(struct holder *holder)

@@ -7,6 +7,7 @@
 #ifndef NODE_HOLDER_H
 #define NODE_HOLDER_H
 
+#include "orchestrator/core/addresses/cutover_state.h"
 #include "orchestrator/core/limits.h"
 
 #include <stdbool.h>
@@ -100,6 +101,18 @@ struct probe {                 /* Does another machine answer for an address? */
     char mac[HOLDER_MAC_SIZE]; /* It is "" until a machine answers. */
 };
 
+struct lease_cutover { /* See holder_cutover.c. */
+    enum cutover_task task;
+    bool is_copy;    /* This is the copy on lo of a pinned address. */
+    bool is_pinned;  /* That copy exists. */
+    bool is_blocked; /* This session has closed the guard. */
+    bool is_exposed; /* It has removed the guard for a pin. */
+    /* A listing sets the other fields. */
+    bool is_tentative;   /* The foreign address does not work yet. */
+    uint8_t prefix;      /* The foreign address has this length; 0 if it is not on this device. */
+    const char *problem; /* This constant says why the task cannot be done, or is NULL. */
+};
+
 struct lease { /* The newest line names this address, or Ephor has added it here. */
     struct node_address address;
     char word[HOLDER_WORD_SIZE];
@@ -137,6 +150,7 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     bool is_doomed;   /* It cannot be held as the line says, so it has to go. */
     bool lacks_guard; /* The tables were replaced during this line. */
     bool is_being_restored;
+    struct lease_cutover cutover;
     struct probe probe;
     bool awaits_announcement;
     /* These fields are the arguments of the pending need. */
@@ -234,6 +248,10 @@ struct holder {
     struct share share;
     struct holder_promises promises;
     struct holder_repair repair;
+    struct {
+        bool is_running, is_enabled; /* NEED_ADDRESSES finds Keepalived or Pacemaker so. */
+        holder_stage *then;
+    } cutover;
     struct holder_ports *ports; /* It is borrowed for life. With NULL the node guards no ports. */
     /* These fields carry a step from one need to the next. */
     holder_stage *then;

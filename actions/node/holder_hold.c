@@ -3,13 +3,14 @@
  *   2. Renew the lifetimes of bare addresses.
  *   3. Delete what the line does not name, and what could not be extended.
  *   4. Acquire or restore: open the guard, add the address, announce it.
- *   5. Open and close the ports that follow leases, and answer.
+ *   5. Pin and block for cut-overs, open and close the ports that follow leases, and answer.
  * Steps 3 and 4 work in batches, and leave what takes too long to the next line. The leader sends
  * that at once, so leases are extended in between, and the first clients do not wait for the last.
  */
 #include "actions/node/holder_hold.h"
 
 #include "actions/node/holder_answers.h"
+#include "actions/node/holder_cutover.h"
 #include "actions/node/holder_leases.h"
 #include "actions/node/holder_lifetimes.h"
 #include "actions/node/holder_packets.h"
@@ -28,9 +29,6 @@ enum {
     SMALL_GAIN = 10,         /* The part of a lease that is not worth extending many guards for. */
     CONTEST_AFTER_MS = 1000, /* The first second after a move belongs to the clients. */
 };
-
-/* No machine runs for so long. Without a lifetime an IPv6 address would have no mark. */
-static const uint32_t kept_s = 4000000000U;
 
 static holder_stage extend_guards, renew_bare, delete_batch, acquire_batch;
 
@@ -85,7 +83,7 @@ static void note_extended(struct lease *lease, int64_t until_ms)
 static bool date_lifetime(const struct holder *holder, struct lease *lease)
 {
     int64_t left_s = (lease->until_ms - holder->now_ms) / 1000;
-    lease->life_s = left_s < 1 ? 0 : left_s < kept_s ? (uint32_t)left_s : kept_s;
+    lease->life_s = left_s < 1 ? 0 : left_s < HOLDER_KEPT_S ? (uint32_t)left_s : HOLDER_KEPT_S;
     return left_s >= 1;
 }
 
@@ -151,11 +149,13 @@ static enum holder_need answer(struct holder *holder)
         return holder_renew_lifetimes(holder);
     FOR_EACH_LEASE (holder, lease) {
         lease->is_forgotten &= lease->is_foreign;
+        if (lease->cutover.task != TASK_NONE)
+            holder_report_cutover(holder, lease);
         if (lease->kind == LEASE_UNNAMED)
             continue;
         if (lease->is_forbidden && lease->kind != LEASE_LEAVING)
             report_forbidden(holder, lease);
-        else if (lease->is_foreign && !lease->is_here)
+        else if (lease->is_foreign && !lease->is_here && lease->cutover.task != TASK_TAKE)
             report_foreign(holder, lease);
         else if (has_left_unshut(holder, lease))
             lease->guard_change = GUARD_SHUT;
@@ -168,6 +168,11 @@ static enum holder_need answer(struct holder *holder)
         lease->probe = (struct probe){.due_ms = 0};
     }
     return changes_guard ? holder_await(holder, NEED_GUARD_CHANGES, say_held) : say_held(holder);
+}
+
+static enum holder_need adjust_ports(struct holder *holder)
+{
+    return holder_adjust_ports(holder, answer);
 }
 
 /* ---------------------------------------------------------------- 4: acquire */
@@ -194,7 +199,7 @@ static enum holder_need end_batch(struct holder *holder)
             return delete_batch(holder);
         goes_on |= (lease->is_here || lease->is_being_restored) && awaits_acquiring(lease);
     }
-    return goes_on ? acquire_batch(holder) : holder_adjust_ports(holder, answer);
+    return goes_on ? acquire_batch(holder) : holder_adjust_cutovers(holder, adjust_ports);
 }
 
 static enum holder_need announce_batch(struct holder *holder)
@@ -251,7 +256,7 @@ static enum holder_need add_addresses(struct holder *holder)
         lease->owned_until_ms = 0;
         lease->guard_change = GUARD_STAYS;
         if (lease->kind == LEASE_KEPT)
-            lease->life_s = kept_s;
+            lease->life_s = HOLDER_KEPT_S;
         lease->is_doomed |= lease->until_ms <= holder->now_ms ||
                             (lease->kind == LEASE_BARE && !date_lifetime(holder, lease));
         if (lease->is_doomed)
@@ -331,6 +336,8 @@ static bool may_acquire(struct holder *holder, struct lease *lease)
         return true;
     if (lease->is_being_restored)
         return holder_may_restore_address(holder, lease) && !holder_has_twin(holder, lease);
+    if (lease->cutover.task == TASK_TAKE)
+        return lease->cutover.problem == NULL;
     return !lease->is_foreign && !holder_has_twin(holder, lease) &&
            (!lease->probes_first || is_vacant(holder, lease));
 }
@@ -348,7 +355,7 @@ static enum holder_need acquire_batch(struct holder *holder)
         count++;
     }
     holder->tries = 0;
-    return count > 0 ? open_guards(holder) : holder_adjust_ports(holder, answer);
+    return count > 0 ? open_guards(holder) : holder_adjust_cutovers(holder, adjust_ports);
 }
 
 /* ---------------------------------------------------------------- 3: delete */
@@ -357,6 +364,15 @@ static enum holder_need end_shutting(struct holder *holder)
 {
     clear_changes(holder);
     return has_time(holder) ? delete_batch(holder) : acquire_batch(holder);
+}
+
+/* A pin and a lease of the same address share the guard, and either may outlast the other. */
+static enum guard_change guard_after_deletion(struct holder *holder, const struct lease *lease)
+{
+    if (lease->cutover.task == TASK_PIN && !lease->is_forbidden)
+        return GUARD_FORGET;
+    bool was_pin = strcmp(lease->address.device, "lo") == 0 && holder_has_twin(holder, lease);
+    return was_pin ? GUARD_STAYS : GUARD_SHUT;
 }
 
 static enum holder_need shut_guards(struct holder *holder)
@@ -375,7 +391,7 @@ static enum holder_need shut_guards(struct holder *holder)
         lease->held_kind = LEASE_UNNAMED;
         lease->probe = (struct probe){.due_ms = 0};
         lease->is_done |= lease->kind == LEASE_LEAVING;
-        lease->guard_change = GUARD_SHUT;
+        lease->guard_change = guard_after_deletion(holder, lease);
     }
     return holder->can_guard ? holder_await(holder, NEED_GUARD_CHANGES, end_shutting)
                              : end_shutting(holder);
@@ -386,8 +402,8 @@ static enum holder_need delete_batch(struct holder *holder)
 {
     int count = 0;
     FOR_EACH_LEASE (holder, lease) {
-        if (!is_doomed_here(lease) &&
-            (!lease->is_here || is_wanted(lease) || count >= HOLDER_BATCH))
+        if (!is_doomed_here(lease) && (!lease->is_here || is_wanted(lease) ||
+                                       lease->cutover.is_copy || count >= HOLDER_BATCH))
             continue;
         lease->address_change = ADDRESS_DELETE;
         count++;

@@ -110,10 +110,13 @@ bool holder_has_twin(struct holder *holder, const struct lease *lease)
 void holder_remove_unused(struct holder *holder)
 {
     int32_t count = 0;
-    FOR_EACH_LEASE (holder, lease)
-        *bucket_of(holder, &lease->address) = END;
+    bool has_cutovers = false; /* Their addresses and copies have no kind. */
     FOR_EACH_LEASE (holder, lease) {
-        if (lease->kind == LEASE_UNNAMED && !lease->is_here) {
+        *bucket_of(holder, &lease->address) = END;
+        has_cutovers |= lease->cutover.task != TASK_NONE || lease->cutover.is_blocked;
+    }
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->kind == LEASE_UNNAMED && !lease->is_here && !has_cutovers) {
             holder->has_changed |= lease->was_reported;
             continue;
         }
@@ -130,6 +133,8 @@ enum holder_need holder_list_addresses(struct holder *holder, holder_stage *then
     FOR_EACH_LEASE (holder, lease) {
         lease->is_here = lease->is_foreign = lease->is_permanent = false;
         lease->place = PLACE_ALONE;
+        lease->cutover.prefix = 0;
+        lease->cutover.problem = NULL;
     }
     return holder_await(holder, NEED_ADDRESSES, then);
 }

@@ -37,7 +37,8 @@ bool holder_probe_has_ended(const struct holder *holder, struct lease *lease)
 bool holder_is_probing(const struct holder *holder, int64_t now_ms)
 {
     FOR_EACH_LEASE (holder, lease)
-        if (lease->probe.sent > 0 && (awaits_probe(lease) || now_ms < lease->probe.due_ms))
+        if ((lease->cutover.is_pinned && holder->is_leader) ||
+            (lease->probe.sent > 0 && (awaits_probe(lease) || now_ms < lease->probe.due_ms)))
             return true;
     return false;
 }

@@ -15,7 +15,7 @@ enum {
 
 void holder_note_address_event(struct holder *holder, int64_t now_ms)
 {
-    if (holder->repair.due_ms == 0)
+    if (holder->repair.due_ms == 0 || holder->repair.due_ms > now_ms + SETTLE_MS)
         holder->repair.due_ms = now_ms + SETTLE_MS;
 }
 

@@ -11,6 +11,9 @@ enum { HOLDER_BATCH = 32 }; /* addresses that change between two readings of the
 /* The margin E has room for so much delay on the way to the kernel. */
 enum { GUARD_LATE_MS = 50 };
 
+/* No machine runs for so long. Without a lifetime an IPv6 address would have no mark. */
+#define HOLDER_KEPT_S 4000000000U
+
 #define FOR_EACH_LEASE(holder, lease)                                                        \
     for (struct lease *lease = (holder)->leases; lease < (holder)->leases + (holder)->count; \
          lease++)

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libholder.a
 libholder_a_SOURCES = \
 	actions/node/holder.c actions/node/holder.h \
 	actions/node/holder_answers.c actions/node/holder_answers.h \
+	actions/node/holder_cutover.c actions/node/holder_cutover.h \
 	actions/node/holder_hold.c actions/node/holder_hold.h \
 	actions/node/holder_leader.c actions/node/holder_leader.h \
 	actions/node/holder_leases.c actions/node/holder_leases.h \
@@ -23,7 +24,7 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 	actions/node/nftables.c actions/node/nftables.h actions/node/port_guard.c \
 	actions/node/guard.h actions/node/guard_nat.c actions/node/guard_renewal.c \
 	actions/node/guard_sets.c actions/node/nft_sets.c actions/node/nft_sets.h actions/node/watch.c \
-	actions/node/stale_flows.c actions/node/system.h orchestrator/sys/now.c
+	actions/node/cutover.c actions/node/stale_flows.c actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 

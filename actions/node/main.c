@@ -89,6 +89,7 @@ static void perform(struct system *system, enum holder_need need)
     case NEED_ADDRESSES:
         addresses_list(system);
         gate_judge_leases(system);
+        cutover_inspect(system);
         break;
     case NEED_ADDRESS_CHANGES:
         if (nat_follow_changes(system))

@@ -2,6 +2,7 @@
  * whether another machine answers for one. */
 #include "actions/node/system.h"
 
+#include "actions/node/holder_leases.h"
 #include "orchestrator/base/text.h"
 
 #include <arpa/inet.h>
@@ -19,6 +20,7 @@ enum {
     FACTS_MS = 1000,   /* for which the facts of a link are reused */
     ROUTES_MAX = 2000, /* that are read; a router may have a million */
     RECEIVE_MAX = 4096,
+    DEFENCES_MAX = 200, /* on a link within FACTS_MS */
     HOPS = 255,
 };
 
@@ -36,10 +38,12 @@ void neighbours_open(struct system *system)
     struct icmp6_filter filter;
     ICMP6_FILTER_SETBLOCKALL(&filter);
     filter.icmp6_filt[ND_NEIGHBOR_ADVERT / 32] &= ~(1U << ND_NEIGHBOR_ADVERT % 32);
+    filter.icmp6_filt[ND_NEIGHBOR_SOLICIT / 32] &= ~(1U << ND_NEIGHBOR_SOLICIT % 32);
     system->arp_fd = socket(AF_PACKET, SOCK_DGRAM | flags, htons(ETH_P_ARP));
     system->icmp6_fd = socket(AF_INET6, SOCK_RAW | flags, IPPROTO_ICMPV6);
     setsockopt(system->icmp6_fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof(filter));
     setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof(hops));
+    setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, &hops, sizeof(hops));
     setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, &off, sizeof(off));
     setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
 }
@@ -76,9 +80,8 @@ static int on_route(const struct nlmsghdr *message, void *data)
 }
 
 /* It has a socket of its own, because only closing that ends a list early. */
-static void read_routers(struct link_facts *link)
+static void list_routes(bool is_v6, mnl_cb_t on_entry, void *search)
 {
-    struct route_search search = {.link = link};
     struct netlink netlink;
     int on = 1;
     if (netlink_open(&netlink, NETLINK_ROUTE) != 0)
@@ -88,10 +91,39 @@ static void read_routers(struct link_facts *link)
     struct rtmsg *route = mnl_nlmsg_put_extra_header(request, sizeof(*route));
     request->nlmsg_type = RTM_GETROUTE;
     request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-    route->rtm_family = link->is_v6 ? AF_INET6 : AF_INET;
+    route->rtm_family = is_v6 ? AF_INET6 : AF_INET;
     route->rtm_table = RT_TABLE_MAIN;
-    netlink_list(&netlink, on_route, &search);
+    netlink_list(&netlink, on_entry, search);
     netlink_close(&netlink);
+}
+
+struct network_search {
+    uint32_t address, index;
+    int count;
+    bool is_found;
+};
+
+static int on_network(const struct nlmsghdr *message, void *data)
+{
+    struct network_search *search = data;
+    const struct rtmsg *route = mnl_nlmsg_get_payload(message);
+    const struct nlattr *has[RTA_PREFSRC + 1];
+    netlink_attributes(message, sizeof(*route), has, RTA_PREFSRC);
+    search->is_found |=
+        ++search->count == ROUTES_MAX ||
+        (has[RTA_DST] != NULL && has[RTA_OIF] != NULL && has[RTA_GATEWAY] == NULL &&
+         mnl_attr_get_u32(has[RTA_OIF]) == search->index &&
+         (has[RTA_PREFSRC] == NULL || mnl_attr_get_u32(has[RTA_PREFSRC]) != search->address) &&
+         ntohl(mnl_attr_get_u32(has[RTA_DST]) ^ search->address) >> (32 - route->rtm_dst_len) == 0);
+    return search->is_found ? MNL_CB_STOP : MNL_CB_OK;
+}
+
+bool neighbours_have_route(struct system *system, const struct node_address *address)
+{
+    struct network_search search = {.index = addresses_device_index(system, address->device)};
+    memcpy(&search.address, address->bytes, sizeof(search.address));
+    list_routes(false, on_network, &search);
+    return search.is_found;
 }
 
 static void read_link(struct system *system, struct link_facts *link)
@@ -100,7 +132,7 @@ static void read_link(struct system *system, struct link_facts *link)
     char path[TEXT_SIZE], forwarding[8];
     text_copy(request.ifr_name, sizeof(request.ifr_name), link->device);
     link->read_ms = system->holder.now_ms;
-    link->index = 0;
+    link->index = link->defences = 0;
     link->router_count = 0;
     link->has_default = false;
     if (ioctl(system->arp_fd, SIOCGIFHWADDR, &request) != 0 ||
@@ -111,7 +143,7 @@ static void read_link(struct system *system, struct link_facts *link)
     text_format(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/forwarding", link->device);
     memory_read_line(AT_FDCWD, path, forwarding, sizeof(forwarding));
     link->forwards = forwarding[0] == '1';
-    read_routers(link);
+    list_routes(link->is_v6, on_route, &(struct route_search){.link = link});
 }
 
 /* The oldest entry makes room for a new one. */
@@ -157,10 +189,11 @@ static void send_arp(const struct system *system, const struct link_facts *link,
     sendto(system->arp_fd, &arp, sizeof(arp), 0, (const struct sockaddr *)&all, sizeof(all));
 }
 
-/* An advertisement goes to all nodes, from the address itself. It says whether this node routes, or
- * its clients would stop using it as a router. A solicitation goes to the group of its target. */
+/* An advertisement goes to the asker or to all nodes, from the address itself. It says whether this
+ * node routes, or its clients would stop using it as a router. A solicitation goes to the group of
+ * its target. */
 static void send_discovery(const struct system *system, const struct link_facts *link,
-                           const uint8_t *target, bool advertises)
+                           const uint8_t *target, bool advertises, const struct in6_addr *asker)
 {
     struct discovery packet = {
         .type = ND_NEIGHBOR_SOLICIT, .option = ND_OPT_SOURCE_LINKADDR, .option_size = 1};
@@ -186,6 +219,10 @@ static void send_discovery(const struct system *system, const struct link_facts 
     } else {
         memcpy(group.sin6_addr.s6_addr + 13, target + 13, 3);
     }
+    if (asker != NULL) {
+        packet.flags |= FLAG_SOLICITED;
+        group.sin6_addr = *asker;
+    }
     *header = (struct cmsghdr){
         .cmsg_len = CMSG_LEN(sizeof(from)), .cmsg_level = IPPROTO_IPV6, .cmsg_type = IPV6_PKTINFO};
     memcpy(CMSG_DATA(header), &from, sizeof(from));
@@ -195,7 +232,7 @@ static void send_discovery(const struct system *system, const struct link_facts 
 static void ask(const struct system *system, const struct link_facts *link, const uint8_t *target)
 {
     if (link->is_v6)
-        send_discovery(system, link, target, false);
+        send_discovery(system, link, target, false, NULL);
     else
         send_arp(system, link, ARPOP_REQUEST, NULL, target);
 }
@@ -205,7 +242,7 @@ static void announce(const struct system *system, const struct link_facts *link,
                      const uint8_t *address, bool is_first)
 {
     if (link->is_v6) {
-        send_discovery(system, link, address, true);
+        send_discovery(system, link, address, true, NULL);
         return;
     }
     send_arp(system, link, ARPOP_REQUEST, address, address);
@@ -235,6 +272,68 @@ void neighbours_send(struct system *system)
         link->asked_ms = holder->now_ms;
         ask(system, link, lease->address.bytes);
     }
+}
+
+/* ---------------------------------------------------------------- pinned addresses */
+
+/* The kernel answers no solicitation for an address on lo, and with arp_ignore no ARP request. The
+ * announcements of a blocked Keepalived bypass the guard, so they are contradicted at once. */
+
+void neighbours_listen_for(struct system *system, const struct node_address *address)
+{
+    struct ipv6_mreq group = {.ipv6mr_interface = addresses_device_index(system, address->device)};
+    inet_pton(AF_INET6, "ff02::1:ff00:0", &group.ipv6mr_multiaddr);
+    memcpy(group.ipv6mr_multiaddr.s6_addr + 13, address->bytes + 13, 3);
+    setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &group, sizeof(group));
+}
+
+/* Returns the link if the address is pinned for that device, or NULL. */
+static struct link_facts *find_pin(struct system *system, unsigned index, const uint8_t *bytes,
+                                   bool is_v6)
+{
+    struct node_address address = {.is_v6 = is_v6};
+    memcpy(address.bytes, bytes, is_v6 ? 16 : 4);
+    if (!system->holder.is_leader || !addresses_device_name(system, index, address.device))
+        return NULL;
+    const struct lease *lease = holder_find(&system->holder, &address);
+    return lease != NULL && lease->cutover.is_pinned ? link_of(system, &address) : NULL;
+}
+
+/* The limit ends a contest with another program that defends the address too. */
+static void defend(struct system *system, struct link_facts *link, const uint8_t *address,
+                   const uint8_t *mac)
+{
+    if (link != NULL && memcmp(link->mac, mac, MAC_SIZE) != 0 && link->defences++ < DEFENCES_MAX)
+        announce(system, link, address, true);
+}
+
+static void serve_arp(struct system *system, const struct ether_arp *arp, struct sockaddr_ll *from)
+{
+    struct link_facts *link = find_pin(system, (unsigned)from->sll_ifindex, arp->arp_spa, false);
+    defend(system, link, arp->arp_spa, arp->arp_sha);
+    if (link != NULL || arp->arp_op != htons(ARPOP_REQUEST))
+        return;
+    link = find_pin(system, (unsigned)from->sll_ifindex, arp->arp_tpa, false);
+    if (link == NULL)
+        return;
+    struct ether_arp reply = *arp;
+    reply.arp_op = htons(ARPOP_REPLY);
+    memcpy(reply.arp_sha, link->mac, MAC_SIZE);
+    memcpy(reply.arp_spa, arp->arp_tpa, 4);
+    memcpy(reply.arp_tha, arp->arp_sha, MAC_SIZE);
+    memcpy(reply.arp_tpa, arp->arp_spa, 4);
+    sendto(system->arp_fd, &reply, sizeof(reply), 0, (struct sockaddr *)from, sizeof(*from));
+}
+
+/* An answer to duplicate address detection would keep the other program from adding it. */
+static void serve_discovery(struct system *system, const struct discovery *packet, unsigned index,
+                            const struct in6_addr *from)
+{
+    struct link_facts *link = find_pin(system, index, packet->target, true);
+    if (packet->type == ND_NEIGHBOR_ADVERT && packet->option == ND_OPT_TARGET_LINKADDR)
+        defend(system, link, packet->target, packet->mac);
+    else if (packet->type == ND_NEIGHBOR_SOLICIT && link != NULL && !IN6_IS_ADDR_UNSPECIFIED(from))
+        send_discovery(system, link, packet->target, true, from);
 }
 
 /* ---------------------------------------------------------------- answers */
@@ -267,6 +366,8 @@ static bool receive_arp(struct system *system)
     struct node_address address = {.is_v6 = false};
     ssize_t size =
         recvfrom(system->arp_fd, &arp, sizeof(arp), 0, (struct sockaddr *)&from, &from_size);
+    if (size == sizeof(arp) && from.sll_pkttype != PACKET_OTHERHOST)
+        serve_arp(system, &arp, &from);
     if (size == sizeof(arp) && arp.arp_op == htons(ARPOP_REPLY) &&
         from.sll_pkttype == PACKET_HOST) {
         memcpy(address.bytes, arp.arp_spa, sizeof(arp.arp_spa));
@@ -275,26 +376,32 @@ static bool receive_arp(struct system *system)
     return size >= 0;
 }
 
-static bool receive_advertisement(struct system *system)
+static bool receive_discovery(struct system *system)
 {
-    struct discovery packet;
+    struct discovery packet = {.option = 0};
+    struct sockaddr_in6 from = {.sin6_port = 0};
     struct in6_pktinfo to = {.ipi6_ifindex = 0};
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(to))];
     struct iovec piece = {&packet, sizeof(packet)};
-    struct msghdr message = {.msg_iov = &piece,
+    struct msghdr message = {.msg_name = &from,
+                             .msg_namelen = sizeof(from),
+                             .msg_iov = &piece,
                              .msg_iovlen = 1,
                              .msg_control = control,
                              .msg_controllen = sizeof(control)};
     struct node_address address = {.is_v6 = true};
     ssize_t size = recvmsg(system->icmp6_fd, &message, 0);
     const struct cmsghdr *header = size < 0 ? NULL : CMSG_FIRSTHDR(&message);
-    if (size == sizeof(packet) && packet.option == ND_OPT_TARGET_LINKADDR && header != NULL &&
-        (packet.flags & FLAG_SOLICITED) != 0) {
-        memcpy(&to, CMSG_DATA(header), sizeof(to));
+    if (header == NULL || (size_t)size < offsetof(struct discovery, option))
+        return size >= 0;
+    memcpy(&to, CMSG_DATA(header), sizeof(to));
+    serve_discovery(system, &packet, to.ipi6_ifindex, &from.sin6_addr);
+    if (size == sizeof(packet) && packet.type == ND_NEIGHBOR_ADVERT &&
+        packet.option == ND_OPT_TARGET_LINKADDR && (packet.flags & FLAG_SOLICITED) != 0) {
         memcpy(address.bytes, packet.target, sizeof(address.bytes));
         note_answer(system, to.ipi6_ifindex, &address, packet.mac);
     }
-    return size >= 0;
+    return true;
 }
 
 void neighbours_receive(struct system *system)
@@ -302,6 +409,6 @@ void neighbours_receive(struct system *system)
     system->device.name[0] = '\0';
     for (int i = 0; i < RECEIVE_MAX && receive_arp(system); i++)
         continue;
-    for (int i = 0; i < RECEIVE_MAX && receive_advertisement(system); i++)
+    for (int i = 0; i < RECEIVE_MAX && receive_discovery(system); i++)
         continue;
 }

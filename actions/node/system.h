@@ -20,6 +20,7 @@ struct link_facts { /* of a device, for announcements and probes */
     int index; /* 0: it does not exist, or has no Ethernet address */
     uint8_t mac[MAC_SIZE];
     bool forwards;
+    int defences; /* of pinned addresses since read_ms */
     size_t router_count;
     uint8_t routers[ROUTERS_MAX][16];
     bool has_default;
@@ -80,6 +81,7 @@ struct system {
     bool is_locked, has_recorded_repair;
     bool is_watched;      /* The folder has not changed since it was opened. */
     int64_t recalled_ms;  /* holder.memory was read then. */
+    int64_t inspected_ms; /* holder.cutover was set then. */
     int arp_fd, icmp6_fd; /* -1: not available */
     struct port port;
     struct link_facts links[LINKS_MAX];
@@ -172,6 +174,12 @@ void port_guard_change(struct system *system);
 void neighbours_open(struct system *system);
 void neighbours_send(struct system *system);
 void neighbours_receive(struct system *system);
+void neighbours_listen_for(struct system *system, const struct node_address *address);
+/* Does a route of its device cover the address, other than the one that comes with it? */
+bool neighbours_have_route(struct system *system, const struct node_address *address);
+
+/* ---- cutover.c: sets holder.cutover and lease.cutover.problem after a listing. */
+void cutover_inspect(struct system *system);
 
 /* ---- port.c */
 /* Opens or closes the port as the holder wants. Returns when to call it again, or INT64_MAX. */

@@ -67,6 +67,10 @@
 #   -> keeps NODE               That node has asked for all that it may be promised.
 #   -> unheard [NODE...]        These peers do not answer on their ports.
 #
+# Only ephor-node takes part in a cut-over (actions/node/holder_cutover.c), through one more word of "hold":
+#     &NAME/TASK                The tasks and signs are in orchestrator/core/addresses/cutover_state.h.
+#   -> cutover SEQ NAME found [SIGN...] | unable WHY...
+#
 # ephor-node may send this at any time after "ready", to one controller. Earlier controllers only log it.
 #   restored TEXT...            It has put back what another program removed. TEXT continues "ephor-node has restored".
 # The leader controls that with a verb that earlier versions of ephor-node ignore:

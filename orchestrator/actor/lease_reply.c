@@ -107,6 +107,24 @@ static void judge_missing(struct outcomes *outcomes, struct pending_order *pendi
     outcomes_add(outcomes, pending, how_lost(pending));
 }
 
+static void report_cutover(struct pending_order *pending, Ephor__Result result, const char *text)
+{
+    if (!actor_may_act(pending->actor) ||
+        (pending->is_reported && strncmp(pending->output, text, sizeof(pending->output) - 1) == 0))
+        return;
+    text_copy(pending->output, sizeof(pending->output), text);
+    outbox_outcome(pending->actor, pending, result, pending->output);
+}
+
+/* The shell loop is not asked, and earlier versions of ephor-node answer without a report. */
+static void judge_cutover(const struct actor_node *node, struct pending_order *pending,
+                          uint64_t seq)
+{
+    if (!node->has_program || (pending->first_seq != 0 && pending->foreign_seq != seq))
+        report_cutover(pending, EPHOR__RESULT__RESULT_REFUSED,
+                       "it needs ephor-node 0.4 or later; see \"Installation\" in ephor-node(8)");
+}
+
 /* What a `held` that answers line `seq` says about the orders of this node. */
 static void judge_orders(struct actor_node *node, uint64_t seq)
 {
@@ -117,6 +135,8 @@ static void judge_orders(struct actor_node *node, uint64_t seq)
             continue;
         if (pending->kind == EPHOR__ORDER_KIND__ASK && !pending->is_reported)
             lease_reply_done(&outcomes, pending, EPHOR__RESULT__RESULT_DONE);
+        if (pending->kind == EPHOR__ORDER_KIND__CUTOVER)
+            judge_cutover(node, pending, seq);
         if (pending->first_seq == 0)
             continue;
         bool holds = node_holds(node, pending->address);
@@ -323,8 +343,10 @@ static void read_foreign(struct actor_node *node, char *rest)
     if (address == NULL)
         return;
     *address++ = '\0';
-    text_format(text, sizeof(text), "it has %s, although Ephor did not add it; remove it there",
-                address);
+    text_format(
+        text, sizeof(text),
+        "it has %s, although Ephor did not add it; remove it there, or see 'ephorctl adopt'",
+        address);
     refuse_holds(node, address, EPHOR__RESULT__RESULT_REFUSED, text);
     if (text_parse_int(rest, 1, INT64_MAX, &seq))
         refuse_releases(node, (uint64_t)seq, address, text);
@@ -339,6 +361,24 @@ static char *read_reason(char *rest, char **text)
         return NULL;
     *(*text)++ = '\0';
     return address + 1;
+}
+
+/* cutover SEQ ADDR@DEV found SIGN...; or "unable" and a reason */
+static void read_cutover(struct actor_node *node, char *rest)
+{
+    uint64_t seq = strtoull(rest, NULL, 10);
+    char *text, *address = read_reason(rest, &text);
+    FOR_EACH_ORDER (node, pending) {
+        if (address == NULL || pending->kind != EPHOR__ORDER_KIND__CUTOVER ||
+            strcmp(pending->address, address) != 0 || pending->first_seq == 0 ||
+            seq < pending->first_seq)
+            continue;
+        pending->foreign_seq = seq;
+        if (text_starts_with(text, "unable "))
+            report_cutover(pending, EPHOR__RESULT__RESULT_REFUSED, text + 7);
+        else
+            report_cutover(pending, EPHOR__RESULT__RESULT_DONE, text);
+    }
 }
 
 /* forbidden SEQ ADDR@DEV TEXT, by the node's gate */
@@ -450,6 +490,8 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         read_foreign(node, copy + 8);
     else if (text_starts_with(copy, "forbidden "))
         read_forbidden(node, copy + 10);
+    else if (text_starts_with(copy, "cutover "))
+        read_cutover(node, copy + 8);
     else if (text_starts_with(copy, "unable "))
         read_unable(node, copy + 7);
     else if (text_starts_with(copy, "taken "))

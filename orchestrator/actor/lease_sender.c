@@ -230,6 +230,11 @@ static void hold_word(const struct actor_node *node, const struct pending_order 
         text_format(word, HOLD_WORD_SIZE, " -%s", pending->address);
         return;
     }
+    if (pending->kind == EPHOR__ORDER_KIND__CUTOVER) {
+        text_format(word, HOLD_WORD_SIZE, " &%s/%s", pending->address,
+                    cutover_task_name(pending->task));
+        return;
+    }
     if (is_coming_to(pending, node)) {
         text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address, until_cs);
         return;
@@ -255,6 +260,8 @@ static int turn_of(const struct pending_order *pending, const struct actor_node 
         return TURNS;
     if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE))
         return TURN_LEAVES;
+    if (pending->kind == EPHOR__ORDER_KIND__CUTOVER) /* A repeated line would bring no report. */
+        return node->has_program ? TURN_LEAVES : TURNS;
     if (is_hold_of(pending, node) && (!pending->acquire || pending->is_held))
         return TURN_STAYS;
     bool is_tried = pending->unable_ms > 0 && now_mono_ms() - pending->unable_ms < UNABLE_AGAIN_MS;

@@ -50,8 +50,7 @@ static void add_outcome(struct actor *actor, Ephor__Outcome *outcome)
 static Ephor__Outcome make_outcome(struct pending_order *pending, Ephor__Result result)
 {
     Ephor__Outcome outcome = EPHOR__OUTCOME__INIT;
-    bool is_vip =
-        pending->kind == EPHOR__ORDER_KIND__HOLD || pending->kind == EPHOR__ORDER_KIND__RELEASE;
+    bool is_vip = pending->vip[0] != '\0';
     outcome.kind = pending->kind;
     outcome.order = pending->id;
     outcome.object = is_vip                                      ? pending->vip

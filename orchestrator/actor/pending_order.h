@@ -39,6 +39,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     bool is_repair;          /* A keeper orders it: see quorum/pair/repairs.h. */
     bool is_for_any_boot;    /* The log need not know that its node has booted. */
     bool is_absent;          /* HOLD: the newest `held` has not named it */
+    uint8_t task;            /* CUTOVER: enum cutover_task; `output` has the latest report */
     bool acquire;
     bool probe;               /* with acquire: only if nobody else answers for it */
     int64_t deadline_ms;      /* this machine's clock: too late afterwards */
@@ -53,14 +54,14 @@ struct pending_order { /* an order of the newest list, and what was done about i
     int64_t lost_reported_ms; /* HOLD: and then one has not; when that was said last, or 0 */
     uint64_t first_seq;       /* the first hold line that was sent under this order */
     bool was_in_line;         /* even if that line could not carry it out */
-    uint64_t foreign_seq; /* RELEASE: the newest answer by which somebody else has put it there */
-    int64_t unable_ms;    /* HOLD: when the node said last that it cannot have it; 0: never */
-    bool is_missed;       /* HOLD: not seen there by all who ask on its link */
-    int announced;        /* how often, since the last reason to do so */
-    int64_t announce_ms;  /* when again; 0 = not any more */
-    struct channel *channel; /* of a command on the node while it runs */
-    struct program *program; /* of one on this machine, likewise */
-    struct {                 /* what the node said first on this channel */
+    uint64_t foreign_seq;     /* the newest answer with "foreign" (RELEASE) or a report (CUTOVER) */
+    int64_t unable_ms;        /* HOLD: when the node said last that it cannot have it; 0: never */
+    bool is_missed;           /* HOLD: not seen there by all who ask on its link */
+    int announced;            /* how often, since the last reason to do so */
+    int64_t announce_ms;      /* when again; 0 = not any more */
+    struct channel *channel;  /* of a command on the node while it runs */
+    struct program *program;  /* of one on this machine, likewise */
+    struct {                  /* what the node said first on this channel */
         bool is_received, takes_cluster;
         char boot[BOOT_SIZE];
         int64_t until_cs; /* the deadline by its clock */

@@ -10,6 +10,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/cutover_state.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
 
@@ -111,6 +112,7 @@ static struct pending_order *add_pending(struct actor *actor, const Ephor__Order
     pending->actor = actor;
     pending->kind = order->kind;
     pending->id = order->id;
+    pending->task = order->task < TASK_COUNT ? (uint8_t)order->task : TASK_LOOK;
     text_copy(pending->node, sizeof(pending->node), order->node);
     text_copy(pending->service, sizeof(pending->service), order->service);
     text_copy(pending->vip, sizeof(pending->vip), order->vip);

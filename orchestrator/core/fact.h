@@ -43,7 +43,9 @@ enum fact_kind {
     X(PAUSE_OBJECT, PAUSE_OBJECT)       \
     X(RESUME_OBJECT, RESUME_OBJECT)     \
     X(RESTART, RESTART_MEMBER)          \
-    X(RECHECK, RECHECK)
+    X(RECHECK, RECHECK)                 \
+    X(ADOPT, ADOPT)                     \
+    X(HAND_BACK, HAND_BACK)
 
 enum { RULES_RESTART_RECHECK = 16 };
 
@@ -160,6 +162,7 @@ struct fact {
             bool accepts_loss; /* FAILOVER, RESUME_OBJECT: rule 34 */
             bool is_stopped; /* FAILOVER: a person declares that (rule 16); automation never does */
             bool allows_outage; /* MAINTENANCE_ON: also of a needed synchronous standby */
+            bool is_done;       /* ADOPT, HAND_BACK: a person vouches for the other program */
         } request;
         struct {
             uint32_t controller;

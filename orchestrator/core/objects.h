@@ -366,9 +366,10 @@ struct service_more {
         int64_t after_ms;        /* its deadline */
         int64_t better_since_ms; /* 0: No member is better. */
         struct site_state site;
-        bool is_contested;    /* Rule 47 holds it. */
-        struct budget lapses; /* see lapses.h */
-        uint8_t stretches;    /* Because of them, its leases are doubled so many times. */
+        struct cutover cutover; /* It sets is_observed, whatever the policy says. */
+        bool is_contested;      /* Rule 47 holds it. */
+        struct budget lapses;   /* see lapses.h */
+        uint8_t stretches;      /* Because of them, its leases are doubled so many times. */
     });
 };
 

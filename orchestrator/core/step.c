@@ -3,6 +3,7 @@
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/recovery/fence.h"
@@ -221,6 +222,11 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
         return;
     i = dependency_head(core, i); /* those that belong together move as one */
     struct service *s = core_service(core, i);
+    if (cutover_of(core, s)->stage != CUTOVER_NONE) {
+        journal_reply(effects, false, "%s is not moved until 'ephorctl adopt %s' has ended",
+                      service_name(s), service_name(s));
+        return;
+    }
     if (s->is_spread || s->is_observed) {
         journal_reply(effects, false,
                       s->is_spread
@@ -301,6 +307,10 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
     case VERB_RESTART:
         restart_request(core, f, effects);
         break;
+    case VERB_ADOPT:
+    case VERB_HAND_BACK:
+        cutover_request(core, f, effects);
+        break;
     case VERB_RECHECK: /* It changes no state; see machine/recheck.h. */
     case VERB_COUNT:
         break;
@@ -328,7 +338,10 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     case FACT_TICK:
         break;
     case FACT_OUTCOME:
-        recovery_outcome(core, f, effects);
+        if (f->outcome.kind == ORDER_CUTOVER)
+            cutover_note_report(core, f, effects);
+        else
+            recovery_outcome(core, f, effects);
         break;
     case FACT_LEADER:
         controllers_apply_leader(core, f, effects);

@@ -181,7 +181,8 @@ enum dependency_kind {
     X(ASK, "ask")             \
     X(POSITIONS, "positions") \
     X(REJOIN, "rejoin")       \
-    X(PROBE, "probe")
+    X(PROBE, "probe")         \
+    X(CUTOVER, "cutover")
 
 #define RESULT_LIST(X)            \
     X(DONE, "done")               \
@@ -284,7 +285,9 @@ enum dependency_kind {
       "if two copies of its data may have been written to, a person chooses one")                    \
     X(48, PROBE_FIRST, "probe-first",                                                              \
       "nothing is started or promoted while another member may be active")                         \
-    X(49, IN_PLACE, "in-place", "a service that already runs on one member is adopted there")
+    X(49, IN_PLACE, "in-place", "a service that already runs on one member is adopted there")    \
+    X(50, CUTOVER, "cut-over",                                                                     \
+      "a service stays in place while it passes between Ephor and another program")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

@@ -301,6 +301,7 @@ int ask_switchover(const struct ctl *ctl);
 int ask_failback(const struct ctl *ctl);
 int ask_restart(const struct ctl *ctl);
 int ask_recheck(const struct ctl *ctl);
+int ask_cutover(const struct ctl *ctl); /* adopt or hand-back */
 int ask_drain(const struct ctl *ctl);
 int ask_drill(const struct ctl *ctl);
 int ask_pause(const struct ctl *ctl);

@@ -57,6 +57,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster/show_cluster.c \
 	orchestrator/ctl/cluster/show_observers.c \
 	orchestrator/ctl/commands/ask_silence.c \
+	orchestrator/ctl/commands/ask_cutover.c \
 	orchestrator/ctl/commands/ask_fence.c \
 	orchestrator/ctl/commands/drain_site.c \
 	orchestrator/ctl/commands/ask_maintenance.c \

@@ -219,6 +219,7 @@ static bool request_from_message(const Ephor__Request *m, struct fact *fact)
     fact->request.accepts_loss = m->accept_loss;
     fact->request.is_stopped = m->stopped;
     fact->request.allows_outage = m->allow_outage;
+    fact->request.is_done = m->done;
     fact->request.for_ms = m->for_ms < 0 || m->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : m->for_ms;
     return true;
 }

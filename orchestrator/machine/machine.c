@@ -1,5 +1,6 @@
 #include "orchestrator/machine/machine.h"
 
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/diagnosis/diagnose.h"
 #include "orchestrator/machine/adoption.h"
@@ -203,6 +204,8 @@ static bool has_verb(const Ephor__Fact *message, Ephor__Verb verb)
 /* All controllers have to skip what those of an earlier version skip. */
 static bool is_too_new(const struct core *core, const Ephor__Fact *message)
 {
+    if (has_verb(message, EPHOR__VERB__ADOPT) || has_verb(message, EPHOR__VERB__HAND_BACK))
+        return core->rules < RULES_CUTOVER;
     return core->rules < RULES_RESTART_RECHECK && (has_verb(message, EPHOR__VERB__RESTART_MEMBER) ||
                                                    has_verb(message, EPHOR__VERB__RECHECK));
 }

@@ -198,7 +198,7 @@ void simulation_order(void *data, const struct order *order)
     bool is_held = order->kind == ORDER_HOLD && !order->acquire;
     /* It cannot end, and many of its kind would leave no room for the fence that they wait for. */
     bool is_stuck = order->kind == ORDER_RELEASE && order->is_strict && is_silent(p, order->node);
-    if (is_held || is_stuck || is_repeated_probe(p->core, order))
+    if (is_held || is_stuck || is_repeated_probe(p->core, order) || order->kind == ORDER_CUTOVER)
         return;
     struct simulated_order *simulated_order = find_order(p, order);
     bool is_back = simulated_order != NULL && simulated_order->phase == PLAYED_UNREACHABLE &&

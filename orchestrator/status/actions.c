@@ -4,6 +4,7 @@
 #include "orchestrator/status/actions.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/instances.h"
@@ -399,12 +400,19 @@ static void start_request(struct action *a)
     m.stopped = body->stopped;
     m.accept_loss = body->accept_loss;
     m.allow_outage = body->allow_outage;
+    m.done = body->done && m.verb != EPHOR__VERB__IS_OFF;
     requests_start(a->routes->requests, a->request, a->handler, &m);
 }
 
 static void start_new_verb(struct action *a)
 {
     if (require_rules(a, RULES_RESTART_RECHECK))
+        start_request(a);
+}
+
+static void start_cutover(struct action *a)
+{
+    if (require_rules(a, RULES_CUTOVER))
         start_request(a);
 }
 

@@ -26,6 +26,8 @@ static const struct guarded {
     {"POST /api/v1/notify/test", TOKEN_OPERATE, NULL},
     {"POST /api/v1/passive", TOKEN_OPERATE, "n1\tjob\t0\tfine\n"},
     {"POST /api/v1/pause", TOKEN_OPERATE, ""},
+    {"POST /api/v1/adopt", TOKEN_OPERATE, "{\"service\":\"web\"}"},
+    {"POST /api/v1/hand-back", TOKEN_OPERATE, "{\"service\":\"web\"}"},
     {"POST /api/v1/recheck", TOKEN_OPERATE, "{\"object\":\"web\"}"},
     {"POST /api/v1/restart", TOKEN_OPERATE, "{\"service\":\"web\"}"},
     {"POST /api/v1/resume", TOKEN_OPERATE, ""},

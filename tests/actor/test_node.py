@@ -97,6 +97,26 @@ def test_a_repeated_line_extends_and_never_creates(node):
     p.close()
 
 
+def test_only_a_cutover_replaces_a_foreign_address(node):
+    word = "10.8.0.100@eth0"
+
+    def report(seq, task, lease=""):
+        p.send(hold(seq, 1, f"{lease} &{word}/{task}"))
+        return p.line(f"cutover {seq} {word} ")
+    p = Program(node, "lease.sh")
+    here("ip", "addr", "add", "10.8.0.100/24", "dev", "eth0")
+    claim("unable its route would go" in report(1, "look"), "the node would lose its only route to that network")
+    here("ip", "route", "add", "10.8.0.0/24", "dev", "eth0", "metric", "1")
+    claim("found done foreign" in report(2, "pin", "+" + word) and "10.8.0.100/24" in addresses(), addresses())
+    report(3, "take", "+" + word)
+    claim("10.8.0.100/24" not in addresses() and "eth0:ephor" in addresses(), addresses())
+    claim("found done" in report(4, "unpin") and "10.8.0.100" not in addresses(), addresses())
+    report(5, "take", "=" + word)
+    claim("10.8.0.100" not in addresses(), "a late line has brought the pin back")
+    here("ip", "route", "del", "10.8.0.0/24")
+    p.close()
+
+
 def test_a_thousand_addresses_come_and_go(node):
     p = Program(node, "lease.sh")
     seq = acquire(p, V4)
@@ -392,6 +412,12 @@ def test_a_change_of_the_gate_applies_to_the_next_line(node):
         run_there(f"umask 022; echo address {allowed} eth0 '#' {'x' * seq} >/etc/ephor-gate.conf")
         p.send(guarded(seq, 1, "^10.9.0.100@eth0 ^10.9.0.101@eth0"))
         p.holds(seq, f"{allowed}@eth0")
+    here("ip", "addr", "add", "10.9.0.102/32", "dev", "eth0")
+    for seq, task in enumerate(("block", "pin", "take"), 7):
+        p.send(hold(seq, 1, f"+10.9.0.102@eth0 &10.9.0.102@eth0/{task}"))
+        claim("does not allow" in p.line(f"cutover {seq} "), f"{task} is not refused")
+        claim("10.9.0.102" in addresses() and "ephor" not in addresses(), addresses())
+        claim("10.9.0.102" not in here("nft", "list", "ruleset").stdout, "it is blocked")
     p.close()
 
 

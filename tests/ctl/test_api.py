@@ -367,6 +367,7 @@ POSTS = {
     "config/rollback": {"replaces": "x"}, "cluster/add": {"name": "c9", "fingerprint": "00", "address": "127.0.0.1:1"},
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
     "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"}, "discovery/accept": {"source": "none"},
+    "adopt": {"service": "none"}, "hand-back": {"service": "none"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
     "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {}, "cluster/clear-dropped": {},
     "cluster/tie-breaker": {"gateway": "192.0.2.1"}}

@@ -280,6 +280,7 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
     case ORDER_AFTER:
     case ORDER_ASK:
     case ORDER_PROBE:
+    case ORDER_CUTOVER:
     case ORDER_POSITIONS:
     case ORDER_KIND_COUNT:
         break;

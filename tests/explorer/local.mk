@@ -36,6 +36,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/state/snapshot.c orchestrator/core/addresses/partners.c \
 	orchestrator/core/rules/profile.c \
 	orchestrator/core/state/snapshot_whole.c orchestrator/core/rules/target_node.c orchestrator/core/addresses/foreign_address.c \
+	orchestrator/core/addresses/cutover.c orchestrator/core/addresses/cutover_request.c \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/shutdown.c \
 	orchestrator/core/rules/address_check.c \
 	orchestrator/core/rules/decide_ties.c \

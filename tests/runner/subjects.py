@@ -31,6 +31,7 @@ SUBJECTS = {
                          "lab/quorum lab/bad_disk lab/leading *_with_raft test_contract_raft"),
     "controllers": Subject("quorum/members/ quorum/mesh/ quorum/observer/ sys/pki/ sys/tls/ ctl/cluster/ "
                            "machine/registry", "lab/certificates lab/observers lab/recipes"),
+    "cutover": Subject("*cutover actions/node/neighbours actions/node/addresses", "lab/cutover"),
     "databases": Subject("etc/databases/ core/replication/ core/recovery/move_compare actor/positions "
                          "actor/agent_roles actions/scripts/agent", "real_database_* lab/replicated lab/postgres_*"),
     "discovery": Subject("*discover status/fleet/", "lab/discovery lab/churn sources_* members_in_*"),

@@ -2,6 +2,7 @@
 #ifndef CORE_ADDRESSES_VIP_STATE_H
 #define CORE_ADDRESSES_VIP_STATE_H
 
+#include "orchestrator/core/addresses/cutover_state.h"
 #include "orchestrator/core/rules/budget_state.h"
 #include "orchestrator/core/struct_group.h"
 
@@ -64,6 +65,7 @@ struct vip {
         uint8_t stretches;       /* how often its lease was doubled since */
         int64_t moved_ms; /* its last move alone (spread.h), or the end of being unused (sites.h) */
         int64_t since_ms; /* of the phase */
+        uint32_t signs[SIGN_COUNT]; /* These members have reported each cutover_sign, as bits. */
     });
     int32_t checks, next; /* scratch: its first check, the next VIP of the service */
 };

@@ -18,6 +18,7 @@ struct order {
     bool is_strict;      /* RELEASE: the node has to confirm it, time alone does not end it */
     bool serves;         /* RELEASE: clients are still served on that node */
     bool is_superseded;  /* REJOIN: it must not begin any more */
+    uint8_t task;        /* CUTOVER: enum cutover_task */
     int32_t heir;        /* RELEASE: the node that gets it then and can guard it; NONE: not known */
     int64_t deadline_ms; /* core time; of all but HOLD and RELEASE */
 };

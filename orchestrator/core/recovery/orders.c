@@ -2,6 +2,7 @@
  * again. GRANT-FIRST holds because this reads committed state only. */
 #include "orchestrator/core/core.h"
 
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
@@ -193,6 +194,7 @@ static void ask_orders(const struct core *core, core_order_fn *emit, void *data)
 static void list_orders(const struct core *core, core_order_fn *emit, void *data)
 {
     vip_orders(core, emit, data);
+    cutover_orders(core, emit, data);
     service_orders(core, emit, data);
     restart_orders(core, emit, data);
     fence_orders(core, emit, data);

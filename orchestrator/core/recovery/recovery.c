@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/target_node.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
@@ -209,6 +210,8 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     const struct service *s = core_service(core, service);
     int limit = TRANSITIONS_MAX + (s->is_spread ? 4 * core_vip_count(core) : 0);
     bool moved = false;
+    if (cutover_is_open(core, s))
+        return cutover_advance(core, service, effects);
     if (data_hold_applies(core, service)) {
         settle_held(core, service, effects);
         return false;

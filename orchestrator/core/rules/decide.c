@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/recovery/fence.h"
@@ -415,7 +416,7 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
         spread_decide(core, service, trace, d);
         return;
     }
-    if (data_hold_decides(core, service, trace, d))
+    if (cutover_decides(core, service, trace, d) || data_hold_decides(core, service, trace, d))
         return;
     int32_t awaited = fence_awaited(core, service);
     if (awaited != NONE) {

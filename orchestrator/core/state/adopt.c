@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
@@ -202,17 +203,23 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
                           const struct service *from)
 {
     const struct service blank = *to;
-    bool is_other = to->is_spread != from->is_spread || (from->is_observed && !to->is_observed);
+    struct cutover cutover = *cutover_of(old, from);
+    bool stays_observed = to->is_observed || cutover.stage != CUTOVER_NONE;
+    bool is_other = to->is_spread != from->is_spread || (from->is_observed && !stays_observed);
     to->state = from->state;
     to->placing_ms = is_same_file(fresh, old) ? from->placing_ms : blank.placing_ms;
     to->wake_ms = blank.wake_ms;
     to->active = is_other ? find_holder(fresh, old, from) : find_member(fresh, old, from->active);
     if (to->is_spread)
         to->active = NONE;
-    if (is_other || to->run != from->run || to->is_observed != from->is_observed)
+    if (is_other || to->run != from->run || stays_observed != from->is_observed)
         probe_forget(fresh, (int32_t)(to - core_service(fresh, 0)));
     if (from->has_more)
         carry_more(fresh, to, old, core_service_more(old, from));
+    if (cutover_is_open(old, from) && cutover.node != NONE)
+        cutover.node = core_find_node(fresh, core_node(old, cutover.node)->name);
+    if (cutover.stage != CUTOVER_NONE)
+        cutover_attach(fresh, to, cutover);
     to->from = find_member(fresh, old, from->from);
     to->target = find_member(fresh, old, from->target);
     to->is_stop_failed = from->is_stop_failed && to->active != NONE && to->from != NONE;
@@ -389,6 +396,41 @@ static bool runners_stay(const struct core *fresh, const struct core *old, char 
     return true;
 }
 
+static bool has_same_layout(const struct core *fresh, const struct core *old,
+                            const struct service *from)
+{
+    int32_t service = core_find_service(fresh, service_name(from)), vips = 0;
+    const struct service *to = service == NONE ? NULL : core_service(fresh, service);
+    if (to == NULL || to->is_spread || to->member_count != from->member_count)
+        return false;
+    for (int32_t i = 0; i < from->member_count; i++)
+        if (find_member(fresh, old, from->member_first + i) != to->member_first + i ||
+            !is_same_machine(fresh, old, core_member(old, from->member_first + i)->node))
+            return false;
+    for (int32_t i = from->vips; i != NONE; i = core_vip(old, i)->next, vips++)
+        if (find_same_vip(fresh, old, core_vip(old, i)) == NONE)
+            return false;
+    for (int32_t i = 0; i < core_vip_count(fresh); i++)
+        vips -= core_vip(fresh, i)->service == service;
+    return vips == 0;
+}
+
+/* A pin that left the policy would end without a confirmation, and a new one would be unchecked. */
+static bool cutovers_stay(const struct core *fresh, const struct core *old, char *refusal)
+{
+    for (int32_t o = 0; o < core_service_count(old); o++) {
+        const struct service *s = core_service(old, o);
+        if (!cutover_is_open(old, s) || has_same_layout(fresh, old, s))
+            continue;
+        text_format(refusal, LINE_SIZE,
+                    "the members and addresses of service '%s' cannot change during its cut-over: "
+                    "'ephorctl why %s' shows how to end that",
+                    service_name(s), service_name(s));
+        return false;
+    }
+    return true;
+}
+
 /* What is gone from the policy is not paused any more. */
 static void carry_pauses(struct core *fresh, const struct core *old)
 {
@@ -450,7 +492,7 @@ static bool is_for_rules(const struct core *fresh, const struct core *old, char 
 bool core_may_adopt(const struct core *fresh, const struct core *old, char *refusal)
 {
     return old == NULL || (is_for_rules(fresh, old, refusal) && holders_stay(fresh, old, refusal) &&
-                           runners_stay(fresh, old, refusal));
+                           runners_stay(fresh, old, refusal) && cutovers_stay(fresh, old, refusal));
 }
 
 static void report_adoption(const struct core *core, uint32_t retired, struct effects *effects)

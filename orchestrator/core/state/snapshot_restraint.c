@@ -1,4 +1,5 @@
 /* The state of the rules that ask whether an action can help. Few objects have any. */
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/snapshot_visit.h"
 
@@ -79,6 +80,30 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     core_change_service(core, s)->stretches = stretches;
 }
 
+static void visit_cutover(struct visit *v, struct core *core, int32_t service)
+{
+    struct service *s = core_service(core, service);
+    struct cutover c = *cutover_of(core, s);
+    visit_u8(v, &c.stage, CUTOVER_RETURNED + 1);
+    if (c.stage == CUTOVER_NONE)
+        return;
+    visit_u64(v, &c.group);
+    visit_u64(v, &c.order);
+    visit_time(v, &c.changed_ms);
+    visit_index(v, &c.node, core_node_count(core));
+    visit_bool(v, &c.is_return);
+    visit_bool(v, &c.is_declared);
+    visit_bool(v, &c.was_returned);
+    for (int32_t i = 0; i < core_vip_count(core); i++)
+        for (int k = 0; k < SIGN_COUNT && core_vip(core, i)->service == service; k++)
+            visit_u32(v, &core_vip(core, i)->signs[k]);
+    v->failed |= c.stage != CUTOVER_RETURNED &&
+                 (c.group == 0 || s->member_count > CUTOVER_MEMBERS_MAX ||
+                  s->phase != PHASE_STEADY || (c.node == NONE && c.stage != CUTOVER_CHECKING));
+    if (v->mode == VISIT_READ)
+        cutover_attach(core, s, c);
+}
+
 static void visit_parting(struct visit *v, struct core *core)
 {
     struct parting *p = &core->parting;
@@ -116,5 +141,7 @@ struct visit snapshot_visit_restraint(struct visit v, struct core *core)
     for (int32_t i = 0; i < core_member_count(core); i++)
         visit_probe(&v, core, core_member(core, i));
     visit_parting(&v, core);
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        visit_cutover(&v, core, i);
     return v;
 }

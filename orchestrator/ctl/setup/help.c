@@ -17,7 +17,7 @@ void print_setup_options(void)
          "  --monitor              no service: check ping, disk, memory and load\n"
          "  --service NAME         the name of the service (web)\n"
          "  --reach WAY            how clients reach it: lan, bgp, balancer, provider, dns\n"
-         "  --vip ADDRESS          an unused address for clients, which moves with it\n"
+         "  --vip ADDRESS          an address for clients, which moves with it\n"
          "  --interface NAME       its interface (the one that leads to its network)\n"
          "  --check PATH|PORT|URL  an HTTP path (/), a TCP port, or 'https://$ADDRESS$/'\n"
          "  --restart COMMAND      is tried on a node before the service moves\n"

@@ -392,10 +392,10 @@ bool plan_find_interface(struct plan *plan)
         const char *device = strstr(node->output, " dev ");
         char name[ANSWER_SIZE];
         if (text_starts_with(node->output, "local ")) {
-            out_error("%s already has the address %s: remove it there, or from the program that "
-                      "manages it (see from-keepalived.md in the documentation)",
-                      node->node, plan->vip);
-            return false;
+            printf("%s already has the address %s, so Ephor will only observe %s.\n", node->node,
+                   plan->vip, plan->service);
+            plan->observes = true;
+            continue;
         }
         if (is_given || node->output[0] == '\0')
             continue;

@@ -9,6 +9,7 @@ enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9, PLAN_MEMBERS_MAX = 16, PLAN
 
 struct plan {
     bool only_monitors;
+    bool observes;                                    /* Another program manages the address. */
     char mail[ANSWER_SIZE], mail_server[ANSWER_SIZE]; /* "": none */
     char service[ANSWER_SIZE];
     struct login nodes[PLAN_NODES_MAX]; /* the preferred one first */

@@ -75,6 +75,9 @@ static void put_service(const struct plan *plan, struct buf *out)
     buf_format(out, " );\n    checks = [ \"%s\" ];\n", plan->check[0] == 'h' ? "http" : "tcp");
     if (plan->vip[0] != '\0')
         buf_format(out, "    vips = [ \"%s\" ];\n", plan->service);
+    if (plan->observes)
+        buf_format(out, "    mode = \"observe\"; # Remove this when 'ephorctl adopt %s' says so.\n",
+                   plan->service);
     if (plan->restart[strspn(plan->restart, " \t")] != '\0') {
         buf_text(out, "    restart = ");
         put_command(out, plan->restart);

@@ -276,7 +276,9 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
         printf("  delete %s: it contains private keys\n", ctl->operands[0]);
     print_page_url(local);
     if (policy->n_vips > 0)
-        printf("  test a failover:   ephorctl drill %s\n",
+        printf(policy->services[policy->vips[0]->service]->observed
+                   ? "  take it over:      ephorctl adopt %s\n"
+                   : "  test a failover:   ephorctl drill %s\n",
                policy->services[policy->vips[0]->service]->name);
     if (policy->n_receivers > 0)
         printf("  test a receiver:   ephorctl notify test %s\n", policy->receivers[0]->name);

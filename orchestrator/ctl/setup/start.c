@@ -184,7 +184,8 @@ static bool is_serving(const json_t *status)
 {
     FOR_EACH_JSON (service, json_object_get(status, "services")) {
         FOR_EACH_JSON (vip, json_object_get(service, "vips")) {
-            if (strcmp(json_text(vip, "phase"), "held") != 0 &&
+            if (strcmp(json_text(service, "mode"), "observe") != 0 &&
+                strcmp(json_text(vip, "phase"), "held") != 0 &&
                 strcmp(json_text(vip, "phase"), "unused") != 0)
                 return false;
         }

@@ -51,6 +51,7 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
     case ORDER_FENCE:
     case ORDER_ASK:
     case ORDER_PROBE:
+    case ORDER_CUTOVER:
     case ORDER_POSITIONS:
     case ORDER_REJOIN:
     case ORDER_KIND_COUNT:
@@ -211,6 +212,9 @@ static void add_order(void *data, const struct order *order)
         to->vip = vip->name;
         to->address = vip->address;
         to->interface = vip->interface;
+        to->task = order->task;
+        if (order->kind == ORDER_CUTOVER)
+            return;
         to->lease_ms = vip->granted_lease_ms;
         to->guarded = vip->is_guarded;
         to->short_lease_ms = order->kind == ORDER_HOLD ? profile_short_lease_ms(core, vip) : 0;
@@ -302,7 +306,9 @@ static void add_kept_restart(struct order_list *list)
 static void add_kept_order(void *data, const struct order *order)
 {
     const struct order_list *list = data;
-    if (order->vip == NONE)
+    if (order->kind == ORDER_CUTOVER)
+        add_order(data, order);
+    if (order->vip == NONE || order->kind == ORDER_CUTOVER)
         return;
     const struct vip *vip = core_vip(quorum_newest(list->quorum)->core, order->vip);
     const struct order extension = {.kind = ORDER_HOLD,

@@ -1,6 +1,9 @@
 /* The values that many answers of the API contain. */
 #include "orchestrator/status/api/api.h"
 
+#include "orchestrator/core/addresses/cutover.h"
+#include "orchestrator/core/rules/dependencies.h"
+
 void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms)
 {
     char iso[40];
@@ -20,6 +23,22 @@ void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis)
     jsonw_text(w, "evidence", diagnosis->evidence);
     jsonw_text(w, "next", diagnosis->next);
     jsonw_object_end(w);
+}
+
+void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
+{
+    const struct service *s = core_service(view->core, service);
+    int32_t head = dependency_head(view->core, service);
+    const char *cutover = cutover_word(view->core, s);
+    jsonw_text(w, "mode", s->is_observed ? "observe" : "act");
+    if (cutover != NULL)
+        jsonw_text(w, "cutover", cutover);
+    int32_t node = cutover_find_node(view->core, service);
+    if (s->is_observed && s->active != NONE && node != NONE &&
+        node != core_member(view->core, s->active)->node)
+        jsonw_text(w, "found_on", view_node_name(view, node));
+    if (head != service)
+        jsonw_text(w, "together", service_name(core_service(view->core, head)));
 }
 
 void api_line_begin(struct jsonw *w, const struct line *line)

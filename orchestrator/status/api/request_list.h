@@ -29,6 +29,10 @@ enum { REQUEST_NAMES_MAX = 1000 };
       start_new_verb, EPHOR__VERB__RESTART_MEMBER, HAS(service), HAS(node) | HAS(reason))          \
     R(X, RECHECK, "recheck", "/api/v1/recheck", TOKEN_OPERATE,                                     \
       start_new_verb, EPHOR__VERB__RECHECK, HAS(object), 0)                                        \
+    R(X, ADOPT, "adopt", "/api/v1/adopt", TOKEN_OPERATE, \
+      start_cutover, EPHOR__VERB__ADOPT, HAS(service), HAS(done) | HAS(reason)) \
+    R(X, HAND_BACK, "hand_back", "/api/v1/hand-back", TOKEN_OPERATE, \
+      start_cutover, EPHOR__VERB__HAND_BACK, HAS(service), HAS(done) | HAS(reason)) \
     R(X, PAUSE, "pause", "/api/v1/pause", TOKEN_OPERATE, \
       start_pause, EPHOR__VERB__PAUSE, 0, HAS(object) | HAS(for_ms) | HAS(reason)) \
     R(X, RESUME, "resume", "/api/v1/resume", TOKEN_OPERATE, \

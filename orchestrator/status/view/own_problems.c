@@ -1,7 +1,9 @@
 /* Finding the problems of Ephor itself: this controller, the others, receivers, pauses. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/sys/now.h"
@@ -228,6 +230,20 @@ static void find_held_services(struct view *view)
     }
 }
 
+static void find_cutovers(struct view *view)
+{
+    for (int32_t i = 0; i < core_service_count(view->core); i++) {
+        const struct service *s = core_service(view->core, i);
+        char object[ID_SIZE];
+        struct decision d;
+        if (!cutover_decides(view->core, i, NULL, &d) || dependency_head(view->core, i) != i)
+            continue;
+        text_format(object, sizeof(object), "cut-over of %s", service_name(s));
+        view_add_note(view, s->verdict == STATE_CRITICAL ? STATE_CRITICAL : STATE_WARNING, object,
+                      "no failover until it ends: %s", d.text);
+    }
+}
+
 static void find_dropped_histories(struct view *view)
 {
     const Ephor__DroppedHistories *all = view->feed->machine.dropped;
@@ -256,6 +272,7 @@ void findings_add_of_cluster(struct view *view)
                       "failovers are slower: the fast profile fell back to the default: %s",
                       view->core->fallback.reason);
     find_held_services(view);
+    find_cutovers(view);
     find_dropped_histories(view);
     find_freezes(view);
     find_certificate_problems(view);
