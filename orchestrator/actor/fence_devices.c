@@ -7,6 +7,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/fence_target.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
@@ -82,7 +83,6 @@ static bool write_options(const struct actor *actor, const struct device_order *
 {
     const Ephor__Fence *device = order->device;
     const Ephor__Secret *secret = actor_find_secret(actor, device->secret);
-    buf_format(input, "action=%s\n", order->action);
     for (size_t i = 0; i < device->n_options; i++)
         write_option(actor, device->options[i], input);
     if (device->secret[0] == '\0')
@@ -92,6 +92,42 @@ static bool write_options(const struct actor *actor, const struct device_order *
     buf_append(input, (const char *)secret->bytes.data, secret->bytes.len);
     buf_text(input, "\n");
     return true;
+}
+
+static bool is_shared(const Ephor__Policy *policy, const struct device_order *order)
+{
+    for (size_t i = 0; policy != NULL && i < policy->n_nodes; i++) {
+        const Ephor__Node *node = policy->nodes[i];
+        for (size_t f = 0; f < node->n_fences; f++)
+            if (strcmp(policy->fences[node->fences[f]]->name, order->device->name) == 0 &&
+                strcmp(node->name, order->node) != 0)
+                return true;
+    }
+    return false;
+}
+
+static void wipe(struct buf *secret)
+{
+    if (secret->data != NULL)
+        explicit_bzero(secret->data, secret->size);
+    buf_close(secret);
+}
+
+/* Agents would complain about the options that are meant for their caller. */
+static int write_input(const struct actor *actor, const struct device_order *order,
+                       const char *options, struct buf *input, struct errbuf *e)
+{
+    const struct fence_target target = {.agent = order->device->agent,
+                                        .options = options,
+                                        .node = order->node,
+                                        .is_shared = is_shared(actor->policy, order)};
+    buf_format(input, "action=%s\n", order->action);
+    int err = fence_target_write(&target, input, e);
+    buf_reserve(input, strlen(options)); /* Growing would leave copies of secrets behind. */
+    for (const char *end; (end = strchr(options, '\n')) != NULL; options = end + 1)
+        if (!text_starts_with(options, "pcmk_host_"))
+            buf_append(input, options, (size_t)(end + 1 - options));
+    return err;
 }
 
 int device_report(const struct actor *actor, const struct device_order *order, struct exec **exec,
@@ -106,24 +142,26 @@ int device_report(const struct actor *actor, const struct device_order *order, s
                                  .has_input = true,
                                  .on_done = order->on_done,
                                  .data = order->data};
-    struct buf input;
+    struct buf options, input;
     int err = ERR_OK;
     buf_init(&input, EXEC_INPUT_MAX);
-    if (!write_options(actor, order, &input))
+    buf_init(&options, EXEC_INPUT_MAX);
+    if (!write_options(actor, order, &options))
         err = err_set(e, ERR_NOT_FOUND, "its secret file %s is missing on this controller",
                       order->device->secret);
-    else if (input.failed)
+    else
+        err = write_input(actor, order, buf_string(&options), &input, e);
+    if (options.failed || input.failed)
         err = err_set(e, ERR_LIMIT, "its options and secret file are larger than %d MiB",
                       EXEC_INPUT_MAX >> 20);
-    else
+    if (err == ERR_OK)
         err = exec_start(exec, actor->loop, &params, NULL, e);
     if (err == ERR_OK) {
         exec_write(*exec, input.data, input.size);
         exec_close_input(*exec);
     }
-    if (input.data != NULL)
-        explicit_bzero(input.data, input.size);
-    buf_close(&input);
+    wipe(&options);
+    wipe(&input);
     return err;
 }
 
@@ -145,7 +183,7 @@ bool device_lacks_status(const struct exec_result *metadata)
     return actions != NULL && strstr(actions, "name=\"status\"") == NULL;
 }
 
-static bool ask(struct question_run *run, const char *action, struct errbuf *e);
+static int ask(struct question_run *run, const char *action, struct errbuf *e);
 
 static void end_question(struct question_run *run, const struct exec_result *result)
 {
@@ -178,31 +216,30 @@ static void on_answer(void *data, const struct exec_result *result)
     if (is_status && result->end == EXEC_EXITED && result->code != 0 && result->code != 2) {
         program_result_write(run->failure, result);
         run->failure_code = (uint32_t)result->code;
-        if (ask(run, "metadata", &e))
+        if (ask(run, "metadata", &e) == ERR_OK)
             return;
     } else if (strcmp(run->action, "metadata") == 0 && device_lacks_status(result) &&
-               ask(run, "monitor", &e)) {
+               ask(run, "monitor", &e) == ERR_OK) {
         return;
     }
     end_question(run, result);
 }
 
-static bool ask(struct question_run *run, const char *action, struct errbuf *e)
+static int ask(struct question_run *run, const char *action, struct errbuf *e)
 {
     const Ephor__Fence *device = find_device(run->actor, run->remote_check->device);
     struct device_order order = {.device = device,
+                                 .node = run->remote_check->node,
                                  .action = action,
                                  .timeout_ms = run->remote_check->timeout_ms,
                                  .on_done = on_answer,
                                  .data = run};
-    if (device == NULL) {
-        err_set(e, ERR_NOT_FOUND, "the device is no longer in the policy");
-        return false;
-    }
-    if (device_report(run->actor, &order, &run->exec, e) != ERR_OK)
-        return false;
-    run->action = action;
-    return true;
+    if (device == NULL)
+        return err_set(e, ERR_NOT_FOUND, "the device is no longer in the policy");
+    int err = device_report(run->actor, &order, &run->exec, e);
+    if (err == ERR_OK)
+        run->action = action;
+    return err;
 }
 
 static void begin(struct actor *actor, struct remote_check *remote_check)
@@ -212,12 +249,20 @@ static void begin(struct actor *actor, struct remote_check *remote_check)
     PRE(run != NULL);
     *run = (struct question_run){.actor = actor, .remote_check = remote_check};
     remote_check->begun_us = now_mono_us();
-    if (ask(run, "status", &e)) {
+    int err = ask(run, "status", &e);
+    if (err == ERR_OK) {
         remote_check->run = run;
         return;
     }
     free(run);
-    remote_check_report_unasked(actor, remote_check, e.text);
+    if (err == ERR_INVALID) { /* It is certain that fencing would fail. */
+        buf_text(&remote_check->err, e.text);
+        remote_check->is_ended = true;
+        remote_check->status = 1;
+        remote_check_report_end(actor, remote_check, false);
+    } else {
+        remote_check_report_unasked(actor, remote_check, e.text);
+    }
     remote_check_free(&actor->asked, remote_check);
 }
 

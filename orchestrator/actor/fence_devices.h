@@ -10,12 +10,14 @@ struct actor;
 
 struct device_order {
     const Ephor__Fence *device;
+    const char *node;
     const char *action; /* of its fence agent */
     int64_t timeout_ms;
     exec_done_cb *on_done;
     void *data;
 };
-/* An error: the agent did not begin, and on_done does not run. */
+/* An error: the agent did not begin, and on_done does not run. With ERR_INVALID, the device might
+ * act on another machine than the node. */
 int device_report(const struct actor *actor, const struct device_order *order, struct exec **exec,
                   struct errbuf *e);
 /* Does the answer to "metadata" list no "status"? Then nothing but its own word tells how the node

@@ -165,6 +165,7 @@ static void report_device(struct program *program)
     int64_t left_ms = program->until_ms - now_ms;
     int64_t least_ms = program->step == FENCE_METADATA ? METADATA_MIN_MS : STATUS_MIN_MS;
     struct device_order order = {.device = device,
+                                 .node = program->pending->node,
                                  .action = actions[program->step],
                                  .timeout_ms = left_ms < least_ms ? least_ms : left_ms,
                                  .on_done = on_device_done,

@@ -34,6 +34,7 @@ struct remote_check {
     size_t member;            /* of a resource agent, by number in the policy */
     Ephor__AgentRole role;    /* likewise, when it was begun */
     char device[NAME_SIZE];   /* of fences: it is asked, and not the node */
+    char node[NAME_SIZE];     /* about which the device is asked */
     struct question_run *run; /* while that is so */
 };
 

@@ -95,6 +95,8 @@ static void place(struct actor *actor, struct remote_check *remote_check)
     const struct question *question = find_question(actor, remote_check->question);
     if (question != NULL && question->check->kind == EPHOR__CHECK_KIND__FENCE_DEVICE) {
         text_copy(remote_check->device, sizeof(remote_check->device), question->check->argv[0]);
+        text_copy(remote_check->node, sizeof(remote_check->node),
+                  actor->policy->nodes[question->check->target]->name);
         remote_check->timeout_ms = question->check->timeout_ms;
         append(&actor->asked, remote_check);
         fence_devices_run(actor);

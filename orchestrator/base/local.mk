@@ -14,6 +14,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/grid.c orchestrator/base/grid.h \
 	orchestrator/base/jsonw.c orchestrator/base/jsonw.h \
 	orchestrator/base/ip_network.c orchestrator/base/ip_network.h \
+	orchestrator/base/fence_target.c orchestrator/base/fence_target.h \
 	orchestrator/base/lease_name.c orchestrator/base/lease_name.h \
 	orchestrator/base/log.c orchestrator/base/log.h \
 	orchestrator/base/mask.c orchestrator/base/mask.h orchestrator/base/mask_files.c \

@@ -1,6 +1,7 @@
 /* The rules of fences, of ties between services, and of what a service does when it moves. */
 #include "orchestrator/config/rules/rules.h"
 
+#include "orchestrator/base/fence_target.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
@@ -78,6 +79,54 @@ static void check_node(struct recovery_rules *rules, struct conf_value *node)
         conf_node_transport(rules->doc, node) == EPHOR__TRANSPORT__LOCAL)
         conf_issue(rules->issues, names->first, NULL,
                    "this node is the controller's own machine, which does not switch itself off");
+}
+
+struct fence_use {
+    uint32_t nodes;
+    bool is_reported;
+};
+
+/* The secret file is not read here. The node's check `fence` reports a plug in that. */
+static void check_target(struct recovery_rules *rules, const struct conf_value *node,
+                         const struct conf_value *name, struct fence_use *use)
+{
+    const struct conf_value *fence = conf_value_child(rules->fences, name->text);
+    const struct conf_value *options = array_of(fence, "options");
+    struct buf lines;
+    struct errbuf e;
+    buf_init(&lines, 1 << 20);
+    CONF_EACH_TEXT(option, options)
+    buf_format(&lines, "%s\n", option->text);
+    const struct fence_target target = {.agent = conf_value_child(fence, "agent")->text,
+                                        .options = buf_string(&lines),
+                                        .node = node->name,
+                                        .is_shared = use->nodes > 1};
+    use->is_reported = fence_target_write(&target, NULL, &e) != ERR_OK;
+    buf_close(&lines);
+    if (use->is_reported)
+        conf_warn(rules->issues, name, "'%s' will not switch '%s' off, because %.200s", fence->name,
+                  node->name, e.text);
+}
+
+/* The first pass counts the nodes of each device. */
+static void check_targets(struct recovery_rules *rules)
+{
+    struct fence_use *uses =
+        conf_arena_take(rules->doc->arena, (conf_count(rules->fences) + 1) * sizeof(*uses));
+    for (int pass = 0; pass < 2; pass++) {
+        CONF_EACH_GROUP(node, conf_doc_map(rules->doc, "nodes"))
+        {
+            const struct conf_value *names = array_of(node, "fence");
+            CONF_EACH_TEXT(name, names)
+            {
+                struct fence_use *use = &uses[conf_value_child(rules->fences, name->text)->order];
+                if (pass == 0)
+                    use->nodes++;
+                else if (!use->is_reported)
+                    check_target(rules, node, name, use);
+            }
+        }
+    }
 }
 
 /* ---------------------------------------------------------------- what a service does */
@@ -388,6 +437,8 @@ void conf_rules_recovery(struct conf_issues *issues, struct conf_doc *doc, unsig
     check_fence(&rules, fence);
     CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
     check_node(&rules, node);
+    if (issues->errors == 0 && rules.fences != NULL)
+        check_targets(&rules);
     bool has_defaults = conf_value_child(conf_doc_map(doc, "defaults"), "service") != NULL;
     CONF_EACH_GROUP(service, rules.services)
     if (has_defaults || !conf_service_is_plain(service))
