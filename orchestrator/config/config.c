@@ -47,6 +47,7 @@ static void check_and_build(struct conf *conf, struct conf_issues *issues)
     if (issues->errors > 0)
         return;
     conf_warn_resource_checks(issues, &conf->doc);
+    conf_warn_misdirected_checks(issues, &conf->doc);
     conf_build_local(issues, conf);
     conf_build_policy(issues, conf);
     if (issues->errors == 0)

@@ -32,6 +32,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/groups/vip_ports.c orchestrator/config/groups/vip_ports.h \
 	orchestrator/config/rules/capacity.c \
 	orchestrator/config/rules/lookup.c \
+	orchestrator/config/rules/misdirected_checks.c \
 	orchestrator/config/rules/paths.c \
 	orchestrator/config/rules/resource_checks.c \
 	orchestrator/config/rules/rules.c orchestrator/config/rules/rules.h \

@@ -16,6 +16,9 @@ void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigne
  * document must be free of errors. */
 void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc);
 
+/* Likewise about checks that test the controller instead of their node (misdirected_checks.c). */
+void conf_warn_misdirected_checks(struct conf_issues *issues, struct conf_doc *doc);
+
 /* Returns what a plugin's command line reports, such as "a full disk", or NULL if it is not a
  * well-known check of disks, load or memory. */
 const char *conf_resource_condition(const char *command);
