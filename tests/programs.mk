@@ -442,7 +442,8 @@ test_raft_lost_SOURCES = tests/raft/test_raft_lost.c tests/raft/cluster.c
 test_raft_members_SOURCES = tests/raft/test_raft_members.c tests/raft/cluster.c
 test_raft_patience_SOURCES = tests/raft/test_raft_patience.c tests/raft/cluster.c
 test_recovery_guards_SOURCES = tests/recovery/test_data_guards.c tests/recovery/test_fence_guards.c \
-	tests/recovery/test_restart_guards.c tests/recovery/test_score_guards.c tests/recovery/test_verdict_guards.c
+	tests/recovery/test_restart_guards.c tests/recovery/test_score_guards.c tests/recovery/test_verdict_guards.c \
+	tests/recovery/test_fence_target.c tests/recovery/test_restart_order.c
 test_redis_SOURCES = tests/unit/test_redis.c
 test_registry_SOURCES = tests/unit/test_registry.c
 test_registry_CFLAGS = $(WITH_LITERALS)

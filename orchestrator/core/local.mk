@@ -67,6 +67,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/data_choice.c orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
+	orchestrator/core/rules/restart_order.c orchestrator/core/rules/restart_order.h \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
 	orchestrator/core/rules/rules.c \
 	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \

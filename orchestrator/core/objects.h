@@ -279,9 +279,10 @@ struct member_probe {
 struct member_more { /* More state, for members that have failed or were restarted. */
     struct member_probe probe;
     struct budget restarts;
-    uint32_t tries;         /* restarts in this incident */
-    uint8_t failed_stops;   /* in a row, up to FAILED_STOPS_MAX */
-    uint8_t left_doublings; /* See better_member.h for these two. */
+    uint32_t tries;           /* restarts in this incident */
+    uint8_t failed_stops;     /* in a row, up to FAILED_STOPS_MAX */
+    bool is_restart_doubtful; /* It is confirming a restart that did not report success. */
+    uint8_t left_doublings;   /* See better_member.h for these two. */
     int64_t left_until_ms;
     uint64_t order;              /* of the newest restart, or of the stop of a leftover */
     struct budget falls;         /* when it went down, to detect flapping */

@@ -156,7 +156,8 @@ enum dependency_kind {
     X(CONFIRMING, "confirming", "the restart has finished; waiting for the checks to confirm it") \
     X(STOPPING, "stopping",                                                                       \
       "it may run here although it is active elsewhere, and is being stopped")                    \
-    X(REJOINING, "rejoining", "it is being made a standby of the new primary")
+    X(REJOINING, "rejoining", "it is being made a standby of the new primary")                    \
+    X(CLEARING, "clearing", "the services that require it are stopped first")
 
 /* UNUSED is never stored: views show it in place of FREE. */
 #define VIP_PHASE_LIST(X)                                                                \

@@ -6,6 +6,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -68,6 +69,8 @@ static uint8_t cause_form(const struct service *s)
 {
     if (s->cause == RULE_OPERATOR && (s->phase != PHASE_STEADY || s->is_tied))
         return RULE_OPERATOR;
+    if (restart_order_is_suspended(s))
+        return RULE_RESTART_FIRST;
     if (s->phase == PHASE_STEADY)
         return RULE_NONE;
     if (s->cause == RULE_DENIED || s->cause == RULE_ORDERED)
@@ -110,7 +113,7 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
     s->wake_ms = s->phase == PHASE_STEADY ? future(s->wake_ms, now_ms) : NEVER_MS;
     if (s->phase == PHASE_STEADY) {
         s->target = NONE;
-        if (!s->is_stop_failed)
+        if (!s->is_stop_failed && !restart_order_is_suspended(s))
             s->from = NONE;
     }
     if (s->has_more)
@@ -141,10 +144,10 @@ static void member_form(struct core *core, struct member *m, const struct servic
     m->rule = RULE_NONE;
     if (m->has_more) {
         struct member_more *more = core_change_member(core, m);
-        more->order =
-            m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING
-                ? rename_order(names, more->order)
-                : 0;
+        more->order = m->step == STEP_CLEARING || m->step == STEP_RESTARTING ||
+                              m->step == STEP_STOPPING || m->step == STEP_REJOINING
+                          ? rename_order(names, more->order)
+                          : 0;
         if (more->tries > service_settings(s)->restart_tries)
             more->tries = service_settings(s)->restart_tries;
         budget_form(&more->restarts, now_ms, service_settings(s)->restart_window_ms);

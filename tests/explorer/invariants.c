@@ -342,7 +342,9 @@ static void check_move(struct system before, struct system now, int32_t service,
         violate(violation, "QUORUM-ACTS", "moved from n%d without an agreed verdict", node + 1);
     if (is_move && s->cause == RULE_OUT_OF_REACH && core_node(now.core, node)->reach != REACH_DOWN)
         violate(violation, "QUORUM-ACTS", "moved from n%d, which is in reach", node + 1);
-    if (is_move && s->cause != RULE_OPERATOR && s->cause != RULE_TOGETHER &&
+    bool ends_restart =
+        s->cause == RULE_ORDERED && core_service(before.core, service)->cause == RULE_RESTART_FIRST;
+    if (is_move && s->cause != RULE_OPERATOR && s->cause != RULE_TOGETHER && !ends_restart &&
         !acts_by_itself(now.core))
         violate(violation, "QUORUM-ACTS", "moved while paused, frozen or lagging");
     if (is_move && s->cause != RULE_OPERATOR && node != NONE && world_is_frozen(now.core, node))
@@ -363,7 +365,7 @@ static void check_quorum(struct system before, struct system now, struct violati
     for (int32_t i = 0; i < core_member_count(now.core); i++) {
         const struct member *m = core_member(now.core, i);
         uint64_t order = core_member_more(now.core, m)->order;
-        if (order != now.core->index || m->step != STEP_RESTARTING ||
+        if (order != now.core->index || (m->step != STEP_RESTARTING && m->step != STEP_CLEARING) ||
             core_member_more(before.core, core_member(before.core, i))->order == order)
             continue;
         if (!is_agreed_critical(now.core, i))
@@ -372,6 +374,25 @@ static void check_quorum(struct system before, struct system now, struct violati
             violate(violation, "QUORUM-ACTS", "n%d restarted while paused, frozen or lagging",
                     i + 1);
     }
+}
+
+/* The second service requires the first. Only a stop that is impossible or late is not awaited. */
+static void check_restart_order(struct system before, struct system now,
+                                struct violation *violation)
+{
+    const struct service *required = core_service(now.core, 0), *user = core_service(now.core, 1);
+    if (required->active == NONE || user->active == NONE ||
+        core_member(now.core, required->active)->step != STEP_RESTARTING)
+        return;
+    const struct member *old = core_member(before.core, required->active);
+    const struct service *old_user = core_service(before.core, 1);
+    bool is_excused = old_user->phase == PHASE_STOPPING || old_user->is_stop_failed ||
+                      core_node_of(now.core, user->active)->reach != REACH_UP ||
+                      (old->step == STEP_CLEARING && now.core->at_ms >= old->wake_ms);
+    if (old->step != STEP_RESTARTING && !is_excused)
+        violate(violation, "ORDERED", "restarted while a service that requires it is active");
+    if (old->step == STEP_RESTARTING && old_user->active == NONE)
+        violate(violation, "ORDERED", "started while a service that it requires is restarted");
 }
 
 static uint32_t spent_in(const struct spent *spent, int64_t now_ms, int64_t window_ms)
@@ -421,6 +442,8 @@ void invariants_check_step(struct system before, struct system now, struct actio
     check_wait_out(before, now, plan, violation);
     check_resurrection(before, now, action, plan, scratch, violation);
     check_quorum(before, now, violation);
+    if (plan->tie == DEPENDENCY_REQUIRES)
+        check_restart_order(before, now, violation);
     const char *loss = replicas_find_loss(before, now, plan);
     if (loss != NULL)
         violate(violation, "DATA-FIRST", "the member that is promoted lacks %s", loss);

@@ -23,6 +23,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/diagnosis/diagnose_text.c orchestrator/core/rules/explain.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/rules/fit.c orchestrator/core/rules/rule_trace.c \
 	orchestrator/core/recovery/probe.c orchestrator/core/rules/instances.c orchestrator/core/verdicts/service_state.c \
+	orchestrator/core/rules/restart_order.c \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/journal.c orchestrator/core/recovery/unconfirmed_stop.c \
 	orchestrator/core/recovery/activity.c orchestrator/core/verdicts/controller_facts.c orchestrator/core/recovery/active_members.c \
 	orchestrator/core/state/records.c orchestrator/core/verdicts/tally.c \

@@ -103,6 +103,24 @@ FENCES = ('services : {', 'fences : {\n' + "".join(
 FENCED = [FENCES] + [(f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "bmc{n}" ];') for n in (1, 2)]
 
 
+@scenario(tier="slow", settle=False, seconds=30, edits=(
+    FENCES, ('"ipport=9012"', '"pcmk_host_argument=ipport", "pcmk_host_map=n1:9011;n2:9012"'),
+    *((f'"10.77.0.1{n}";', f'"10.77.0.1{n}"; fence = [ "bmc1", "bmc2" ];') for n in (1, 2))))
+def a_shared_device_switches_only_its_target_off(lab):
+    """Both nodes list the BMC of n1 by mistake, and then a device with a map."""
+    lab.edit_all(("@DIR@", lab.dir))
+    with contextlib.closing(Power(lab)) as power:
+        for n in (1, 2):
+            power.plug(n)
+        lab.start()
+        wait_for("web is steady on n1", lambda: lab.is_settled("n1"), 40)
+        lab.ctl("fence", "n2", "--yes")
+        lab.in_journal("fence n2: is off: bmc2 switched it off", 60)
+        claim([lab.lab("power", n, "status").strip() for n in (1, 2)] == ["on", "off"], "the wrong node is off")
+        lab.ctl("recheck", "n1")
+        wait_for("the mistake is reported", lambda: "controls one machine" in lab.ctl("status", check=False).stdout, 40)
+
+
 @scenario(tier="sanitized", settings=HASTY, edits=(ONCE, *FENCED), settle=False, seconds=45)
 def who_cannot_be_asked_is_switched_off_first(lab):
     """The fence agent fails while the BMC is away, and is asked again. Nothing starts before."""
@@ -358,6 +376,35 @@ def noted(lab):
         return []
     with open(path, encoding="utf-8") as f:
         return f.read().split("\n")[:-1]
+
+
+@scenario(tier="slow", controllers=3, settle=False, seconds=30, edits=(
+    *TIED, ('checks = [ "ssh" ]; run', 'checks = [ "sound" ]; restart = [ "/run/node/note", "restart", "db" ]; run'),
+    ('    ping : {', '    sound : { command = [ "/usr/bin/test", "!", "-e", "/run/node/broken" ]; via = "ssh";\n'
+                     '              exit_status = "script"; interval = "1s"; };\n    ping : {')))
+def a_restart_stops_what_requires_it_first(lab):
+    """The leader is lost during the first stop. An operator's restart does what its forecast says, even in a pause."""
+    cycle = ["stop app", "restart db", "start app"]
+
+    def await_steady(commands):
+        wait_for("all is steady", lambda: len(noted(lab)) >= len(commands) and all(
+            s["phase"] == "steady" and s["active"] == "n1" for s in lab.cluster.leader().json("status")["services"]), 60)
+        claim(noted(lab) == commands, f"{noted(lab)}")
+
+    os.symlink(lab.path("n1", "noted"), lab.path("noted"))
+    write_script(lab, "note", 'cd /run/node; echo "$1 $2" >>noted\n'
+                 'case $1 in restart) rm -f broken ;; stop) until [ -e go ]; do sleep 0.1; done ;; esac')
+    lab.cluster.form()
+    await_steady(["start db", "start app"])
+    write_script(lab, "broken", "")
+    wait_for("app is being stopped", lambda: "stop app" in noted(lab), 30)
+    lab.cluster.leader().kill()
+    write_script(lab, "go", "")
+    await_steady(["start db", "start app", *cycle])
+    lab.cluster.leader().ctl("pause", "--yes")
+    forecast = lab.cluster.leader().ctl("restart", "db", "--yes").stdout
+    claim("app: stop it on n1" in forecast and "app: is active on n1" in forecast, forecast)
+    await_steady(["start db", "start app", *cycle, *cycle])
 
 
 @scenario(edits=TIED, settle=False, seconds=30)

@@ -24,8 +24,8 @@ struct draft { /* a policy; what is not said is filled in by draft_core */
     int32_t nodes;
     const char *node_names[DRAFT_MAX], *node_addresses[DRAFT_MAX];
     int32_t services;
-    const char *service_names[2];
-    int32_t members[2][DRAFT_MAX]; /* nodes of each service, plus 1; 0 ends */
+    const char *service_names[3];
+    int32_t members[3][DRAFT_MAX]; /* nodes of each service, plus 1; 0 ends */
     enum run_mode run;
     bool can_restart, failback_auto;
     bool is_replicated;        /* room for the first service's replication, for adjust to fill in */

@@ -27,6 +27,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -169,14 +170,14 @@ static void begin_stop(struct core *core, int32_t service, struct effects *effec
               (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS);
 }
 
-/* What requires it is stopped before it is. */
+/* What requires it is stopped before it is, unless a restart has left that running. */
 static void begin_clear(struct core *core, int32_t service, struct effects *effects)
 {
-    if (dependency_is_cleared(core, service))
+    struct service *s = core_service(core, service);
+    if (dependency_is_cleared(core, service) || (s->cause == RULE_ORDERED && s->from == NONE))
         begin_stop(core, service, effects);
     else
-        phase_set(core, core_service(core, service), PHASE_CLEARING,
-                  dependency_clear_ms(core, service));
+        phase_set(core, s, PHASE_CLEARING, dependency_clear_ms(core, service));
 }
 
 /* Rule 28: it is taken to have been done, so that what comes next can be told, too. */
@@ -481,7 +482,7 @@ static bool advance_verifying(struct core *core, int32_t service, struct effects
     char text[TEXT_SIZE];
     if (s->awaits_after && s->deadline_ms == core_service_more(core, s)->after_ms)
         return advance_hook(core, s);
-    if (m->verdict == STATE_OK || m->verdict == STATE_WARNING) {
+    if (m->verdict <= STATE_WARNING || restart_order_find_waiting(core, service) != NONE) {
         end_move(core, service, effects);
         return true;
     }
@@ -519,7 +520,8 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
         }
         return is_over;
     case PHASE_CLEARING:
-        if (!is_over && !dependency_is_cleared(core, service))
+        if (s->cause == RULE_RESTART_FIRST ? restart_order_waits(core, service, &s->deadline_ms)
+                                           : !is_over && !dependency_is_cleared(core, service))
             return false;
         begin_stop(core, service, effects);
         return true;

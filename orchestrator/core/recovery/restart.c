@@ -1,6 +1,7 @@
-/* The restart of one member: RESTARTING until the command has ended or its time is over, then
- * CONFIRMING until the checks agree or the grace is over. A restart that did not help is over all
- * the same; what then is for the rules to decide. */
+/* The restart of one member: CLEARING until the services that require it have stopped
+ * (restart_order.h), RESTARTING until the command has ended or its time is over, then CONFIRMING
+ * until the checks agree or the grace is over. A restart that did not help is over all the same;
+ * what then is for the rules to decide. */
 #include "orchestrator/core/recovery/restart.h"
 
 #include "orchestrator/base/contract.h"
@@ -16,6 +17,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
@@ -27,6 +29,43 @@ static void step_set(struct core *core, struct member *m, enum step step, int64_
 {
     m->step = (uint8_t)step;
     m->wake_ms = step == STEP_IDLE ? NEVER_MS : core->at_ms + limit_ms;
+    if (core_member_more(core, m)->is_restart_doubtful)
+        core_change_member(core, m)->is_restart_doubtful = false;
+}
+
+static void begin_command(struct core *core, struct member *m)
+{
+    int64_t timeout_ms = service_settings(core_service(core, m->service))->restart_timeout_ms;
+    step_set(core, m, STEP_RESTARTING, timeout_ms + ORDER_SLACK_MS);
+}
+
+static void begin_confirm(struct core *core, struct member *m, bool has_succeeded)
+{
+    const struct service *s = core_service(core, m->service);
+    step_set(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
+    if (!has_succeeded && restart_order_has_suspended(core, m->service))
+        core_change_member(core, m)->is_restart_doubtful = true;
+}
+
+/* Other services depend only on the active member, and on no single one of several active ones. */
+static int32_t next_to_stop(const struct core *core, int32_t member, int32_t i)
+{
+    int32_t service = core_member(core, member)->service;
+    return core_service(core, service)->active == member
+               ? restart_order_next_to_stop(core, service, i)
+               : NONE;
+}
+
+static void begin_steps(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    core_change_member(core, m)->order = core->index;
+    if (core_service(core, m->service)->is_observed) /* rule 28: taken to have been done */
+        begin_confirm(core, m, true);
+    else if (next_to_stop(core, member, NONE) != NONE)
+        step_set(core, m, STEP_CLEARING, dependency_clear_ms(core, m->service));
+    else
+        begin_command(core, m);
 }
 
 static void begin_restart(struct core *core, int32_t member, struct effects *effects)
@@ -41,12 +80,7 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
     if (more->tries <= service_settings(s)->restart_tries)
         text_format(of, sizeof(of), " of %u", service_settings(s)->restart_tries);
     budget_spend(&more->restarts, core->at_ms);
-    more->order = core->index;
-    if (s->is_observed) /* rule 28: taken to have been done */
-        step_set(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
-    else
-        step_set(core, m, STEP_RESTARTING,
-                 (int64_t)service_settings(s)->restart_timeout_ms + ORDER_SLACK_MS);
+    begin_steps(core, member);
     if (partly != NONE)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
                     "%srestart it (rule %d), because check %s %s", s->is_observed ? "would " : "",
@@ -59,13 +93,27 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
                     verdict_explain_member(core, member, text));
     if (!s->is_observed)
         journal_mark(effects, DECIDED_RESTART);
+    for (int32_t i = NONE; s->is_observed && (i = next_to_stop(core, member, i)) != NONE;)
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(core_service(core, i)),
+                    "would stop it and the services that require it during the restart of %s "
+                    "(rule %d, %s)",
+                    service_name(s), RULE_ORDERED, rule_name(RULE_ORDERED));
+}
+
+static void end_steps(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    step_set(core, m, STEP_IDLE, 0);
+    if (m->verdict == STATE_CRITICAL && core_service(core, m->service)->active == member &&
+        restart_order_find_waiting(core, m->service) == NONE)
+        restart_order_give_up(core, m->service);
 }
 
 static void end_restart(struct core *core, int32_t member, enum severity severity, const char *text,
                         struct effects *effects)
 {
     char name[ID_SIZE];
-    step_set(core, core_member(core, member), STEP_IDLE, 0);
+    end_steps(core, member);
     journal_add(effects, severity, EVENT_MEMBER, journal_member(core, member, name), "%s", text);
 }
 
@@ -103,6 +151,22 @@ static void report_hold(const struct core *core, int32_t member, const struct de
     }
 }
 
+/* A new policy may have taken the command away. */
+static bool advance_clearing(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (core_node(core, m->node)->reach == REACH_DOWN)
+        end_restart(core, member, SEVERITY_WARNING, "restart abandoned: its node is unreachable",
+                    effects);
+    else if (!s->can_restart || s->is_observed || s->active != member)
+        end_restart(core, member, SEVERITY_WARNING, "restart abandoned: the policy has changed",
+                    effects);
+    else if (!restart_order_waits(core, m->service, &m->wake_ms))
+        begin_command(core, m);
+    return m->step != STEP_CLEARING;
+}
+
 bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -126,12 +190,14 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
             begin_restart(core, member, effects);
         return d.acts;
     }
+    case STEP_CLEARING:
+        return advance_clearing(core, member, effects);
     case STEP_RESTARTING:
         if (core_node(core, m->node)->reach == REACH_DOWN)
             end_restart(core, member, SEVERITY_WARNING,
                         "restart abandoned: its node is unreachable", effects);
         else if (is_over) /* the outcome is unknown, not bad: find out */
-            step_set(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
+            begin_confirm(core, m, false);
         else
             return false;
         return true;
@@ -142,6 +208,8 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
             end_restart(core, member, SEVERITY_WARNING, "the restart did not help", effects);
         else if (core_node(core, m->node)->reach == REACH_DOWN)
             end_restart(core, member, SEVERITY_WARNING, "its node is no longer reachable", effects);
+        else if (s->active == member && restart_order_find_waiting(core, m->service) != NONE)
+            end_steps(core, member); /* It is about to be stopped anyway. */
         else
             return false;
         return true;
@@ -162,12 +230,14 @@ static void restart_ended(struct core *core, int32_t member, const struct fact *
     journal_add(effects, result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_OUTCOME,
                 journal_member(core, member, name), "restart: %s%s%s", result_name(result),
                 f->outcome.text[0] ? ": " : "", f->outcome.text);
-    if (result != RESULT_DONE && result != RESULT_UNKNOWN) {
-        step_set(core, m, STEP_IDLE, 0);
+    /* A failed command may have stopped it, and no service may be started on an old verdict. */
+    bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
+                         restart_order_has_suspended(core, m->service);
+    if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
+        end_steps(core, member);
         return;
     }
-    step_set(core, m, STEP_CONFIRMING,
-             service_settings(core_service(core, m->service))->restart_grace_ms);
+    begin_confirm(core, m, result == RESULT_DONE);
     verdict_ask(core, m->checks, effects);
 }
 
@@ -271,13 +341,12 @@ void restart_request(struct core *core, const struct fact *f, struct effects *ef
         return;
     }
     struct member *m = core_member(core, member);
-    int64_t timeout_ms = service_settings(core_service(core, m->service))->restart_timeout_ms;
-    core_change_member(core, m)->order = core->index;
-    step_set(core, m, STEP_RESTARTING, timeout_ms + ORDER_SLACK_MS);
+    begin_steps(core, member);
     stale_note(core, m->service);
     stale_service(core, m->service);
     stale_tied(core);
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, name, "restart requested by %s%s%s",
                 f->request.author, f->request.reason[0] ? ": " : "", f->request.reason);
-    journal_reply(effects, true, "restarting %s", name);
+    journal_reply(effects, true, "restarting %s%s", name,
+                  m->step == STEP_CLEARING ? " and the services that require it" : "");
 }

@@ -20,6 +20,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
@@ -326,6 +327,13 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
     for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;) {
         const struct service *s = core_service(core, i);
         char why[LINE_SIZE], text[TEXT_SIZE];
+        if (restart_order_has_failed_start(core, s, node)) {
+            text_format(why, sizeof(why), _("%s, which belongs with it, is down, because %s"),
+                        service_name(s), _("it could not be started again"));
+            if (decide_is_automatic(core, head, trace, d))
+                decide_failover(core, head, RULE_MOVE, why, trace, d);
+            return true;
+        }
         if (s->phase != PHASE_STEADY || s->active == NONE || s->is_stop_failed ||
             core_member(core, s->active)->node != node)
             continue;

@@ -12,6 +12,7 @@
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -127,6 +128,12 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     if (m->step != STEP_IDLE) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, member)->name,
                     step_help(m->step));
+        return;
+    }
+    int32_t restarted = restart_order_find_waiting(core, m->service);
+    if (restarted != NONE && core_is_active(core, member)) {
+        rule_decide(d, trace, RULE_WAITING, "it requires %s, which %s",
+                    service_name(core_service(core, restarted)), _("is being restarted"));
         return;
     }
     if (m->verdict != STATE_CRITICAL) {

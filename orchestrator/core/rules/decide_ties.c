@@ -2,16 +2,18 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/restart_order.h"
 
 /* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
 static bool is_going(const struct service *other)
 {
     bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE;
-    return is_gone || other->phase == PHASE_CLEARING;
+    return (is_gone || other->phase == PHASE_CLEARING) && !restart_order_is_suspended(other);
 }
 
 static bool has_to_stop(const struct core *core, int32_t service)
@@ -19,21 +21,50 @@ static bool has_to_stop(const struct core *core, int32_t service)
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
         if (is_going(core_service(core, i)))
             return true;
-    return false;
+    return restart_order_find_waiting(core, service) != NONE;
 }
 
-/* An active service that requires another one is stopped before that is moved, or when that is
- * active nowhere. One that is not active waits for those before it. */
+/* Returns false if the service cannot be started where a restart has stopped it. */
+static bool decide_resume(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct service *head = core_service(core, dependency_head(core, service));
+    if (!restart_order_is_suspended(s) || pause_of(core, service) != NULL ||
+        !core_is_fit(core, s->from, NULL))
+        return false;
+    int32_t node = core_member(core, s->from)->node;
+    if (head != s && (head->phase != PHASE_STEADY || head->active == NONE ||
+                      core_member(core, head->active)->node != node))
+        return false;
+    if (command_limit_has_room(core, node, trace, d))
+        decide_move(core, trace, d, RULE_ORDERED, s->from,
+                    _("the services that it requires work again"));
+    return true;
+}
+
+/* An active service that requires another one is stopped before that is moved or restarted, or when
+ * that is active nowhere. One that is not active waits for those before it. */
 bool decide_order(const struct core *core, int32_t service, struct rule_trace *trace,
                   struct decision *d)
 {
     const struct service *s = core_service(core, service);
+    int32_t restarted = restart_order_find_waiting(core, service);
+    if (restarted != NONE) {
+        rule_decide(d, trace, RULE_RESTART_FIRST, "it requires %s, which %s",
+                    service_name(core_service(core, restarted)), _("is being restarted"));
+        d->acts = true;
+        return true;
+    }
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;) {
         const struct service *other = core_service(core, i);
         bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
-        if (s->active == NONE && !dependency_is_up(core, i)) {
+        bool is_restarted = restart_order_holds_starts(core, i);
+        if (s->active == NONE && (is_restarted || !dependency_is_up(core, i))) {
             rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
-                        other->active == NONE ? _("has no active member") : _("does not work yet"));
+                        is_restarted            ? _("is being restarted")
+                        : other->active == NONE ? _("has no active member")
+                                                : _("does not work yet"));
             return true;
         }
         if (s->active == NONE || !is_going(other))
@@ -54,7 +85,7 @@ bool decide_order(const struct core *core, int32_t service, struct rule_trace *t
         rule_decide(d, trace, RULE_ORDERED, "%s is started first", service_name(other));
         return true;
     }
-    return false;
+    return decide_resume(core, service, trace, d);
 }
 
 /* Where its head is. What an operator did with the head goes for it, too. */

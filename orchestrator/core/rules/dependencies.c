@@ -122,20 +122,23 @@ bool dependency_is_up(const struct core *core, int32_t service)
            core_member(core, s->active)->verdict != STATE_CRITICAL;
 }
 
-/* The next after `i` that requires this one and is active. */
+int32_t dependency_next_user(const struct core *core, int32_t service, int32_t i)
+{
+    while (core_service(core, service)->is_tied && ++i < core_service_count(core))
+        if (core_service(core, i)->is_tied && minds(core, service, i) &&
+            has_tie(core, i, DEPENDENCY_REQUIRES, service))
+            return i;
+    return NONE;
+}
+
 static int32_t next_active_user(const struct core *core, int32_t service, int32_t i)
 {
-    if (!core_service(core, service)->is_tied)
-        return NONE;
-    for (int32_t s = i == NONE ? 0 : i + 1; s < core_service_count(core); s++) {
-        const struct service *user = core_service(core, s);
-        bool is_gone =
-            user->phase == PHASE_STEADY && (user->active == NONE || user->is_stop_failed);
-        if (user->is_tied && !is_gone && minds(core, service, s) &&
-            has_tie(core, s, DEPENDENCY_REQUIRES, service))
-            return s;
+    while ((i = dependency_next_user(core, service, i)) != NONE) {
+        const struct service *user = core_service(core, i);
+        if (user->phase != PHASE_STEADY || (user->active != NONE && !user->is_stop_failed))
+            break;
     }
-    return NONE;
+    return i;
 }
 
 bool dependency_is_cleared(const struct core *core, int32_t service)

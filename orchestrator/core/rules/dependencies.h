@@ -1,7 +1,7 @@
 /* Ties: what services have to do with one another.
  *   together  a follower sits where its head sits, and they move as one; a head follows nobody
  *   apart     never active on one node
- *   requires  started when the other works, stopped before it is moved
+ *   requires  started when the other works, stopped before it is moved or restarted
  *   after     started after the other, if both are to be started
  *   inhibited neither notified nor restarted while the other is down
  * What acts has no other ties with what is only observed (rule 28).
@@ -20,6 +20,9 @@ int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t 
 /* The first service with which this one has a tie of this kind, after `i`; begin with NONE. */
 int32_t dependency_next(const struct core *core, int32_t service, enum dependency_kind kind,
                         int32_t i);
+
+/* Returns the next service after `i` that requires this one, or NONE. Begin with NONE. */
+int32_t dependency_next_user(const struct core *core, int32_t service, int32_t i);
 
 /* May `a` not go where `b` is? */
 bool dependency_is_apart(const struct core *core, int32_t a, int32_t b);

@@ -7,7 +7,7 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
 {
     const struct member_more *old = core_member_more(core, m);
     bool has_any = old->stale_until_ms != 0 || old->was_cut_off || old->has_lapsed ||
-                   old->shared_cause != RULE_NONE;
+                   old->shared_cause != RULE_NONE || old->is_restart_doubtful;
     visit_bool(v, &m->had_peer);
     visit_bool(v, &has_any);
     if (!has_any)
@@ -17,6 +17,7 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &more.was_cut_off);
     visit_bool(v, &more.was_restarted);
     visit_bool(v, &more.has_lapsed);
+    visit_bool(v, &more.is_restart_doubtful);
     visit_u8(v, &more.shared_cause, RULE_COUNT);
     if (v->mode == VISIT_READ)
         *core_change_member(core, m) = more;
