@@ -383,7 +383,7 @@ def noted(lab):
     ('    ping : {', '    sound : { command = [ "/usr/bin/test", "!", "-e", "/run/node/broken" ]; via = "ssh";\n'
                      '              exit_status = "script"; interval = "1s"; };\n    ping : {')))
 def a_restart_stops_what_requires_it_first(lab):
-    """The leader is lost during the first stop. An operator's restart does what its forecast says, even in a pause."""
+    """The leader is lost during the first stop. A requested restart does what its forecast says, even in a pause."""
     cycle = ["stop app", "restart db", "start app"]
 
     def await_steady(commands):

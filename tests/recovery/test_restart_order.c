@@ -63,6 +63,11 @@ static const char *carry_out(void)
     return done;
 }
 
+static void expect(const char *commands)
+{
+    ck_assert_str_eq(carry_out(), commands);
+}
+
 static void begin(bool together)
 {
     struct draft draft = draft_pair();
@@ -97,9 +102,9 @@ TEST(a_chain_stops_first_and_starts_when_the_checks_agree, .rows = 2)
     bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
     ck_assert_str_eq(core_service_phase(b.core, FILES), "clearing");
     bench_leader(&b, 1);
-    ck_assert_str_eq(carry_out(), STOPS RESTART);
+    expect(STOPS RESTART);
     bench_say(&b, 1, FILES_N1, STATE_OK);
-    ck_assert_str_eq(carry_out(), STARTS);
+    expect(STARTS);
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
     ck_assert_uint_eq(core_service_more(b.core, service(WEB))->moves.count, 0);
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, WEB_N1))->restarts.count, 0);
@@ -111,7 +116,7 @@ TEST(a_requested_restart_is_completed_at_once_even_in_a_pause, .rows = 4)
     if (_i >= 2)
         bench_ask(&b, VERB_PAUSE, "", "");
     bench_ask(&b, VERB_RESTART, "files", "");
-    ck_assert_str_eq(carry_out(), STOPS RESTART STARTS);
+    expect(STOPS RESTART STARTS);
 }
 
 TEST(a_service_is_started_where_it_was)
@@ -120,7 +125,7 @@ TEST(a_service_is_started_where_it_was)
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     carry_out();
     bench_ask(&b, VERB_RESTART, "app", "");
-    ck_assert_str_eq(carry_out(), "stop web n2, restart app n1, start web n2, ");
+    expect("stop web n2, restart app n1, start web n2, ");
 }
 
 TEST(a_service_that_could_not_be_started_again_is_left_running, .rows = 5)
@@ -139,7 +144,7 @@ TEST(a_service_that_could_not_be_started_again_is_left_running, .rows = 5)
     else
         service(WEB)->run = RUN_EVERYWHERE; /* It has no command to stop it. */
     bench_ask(&b, VERB_RESTART, "files", "");
-    ck_assert_str_eq(carry_out(), "stop app n1, " RESTART "start app n1, ");
+    expect("stop app n1, " RESTART "start app n1, ");
     ck_assert_int_eq(service(WEB)->active, WEB_N2);
 }
 
@@ -148,7 +153,7 @@ TEST(the_restart_of_a_standby_stops_nothing)
     begin(true);
     service(FILES)->run = RUN_EVERYWHERE;
     bench_ask(&b, VERB_RESTART, "files", "n2");
-    ck_assert_str_eq(carry_out(), "restart files n2, ");
+    expect("restart files n2, ");
 }
 
 TEST(earlier_rules_stop_nothing)
@@ -156,7 +161,7 @@ TEST(earlier_rules_stop_nothing)
     begin(true);
     b.core->rules = RULES_RESTART_ORDER - 1;
     bench_ask(&b, VERB_RESTART, "files", "");
-    ck_assert_str_eq(carry_out(), RESTART);
+    expect(RESTART);
 }
 
 TEST(a_failed_stop_neither_holds_the_restart_nor_costs_the_node)
@@ -164,7 +169,7 @@ TEST(a_failed_stop_neither_holds_the_restart_nor_costs_the_node)
     begin(true);
     failing = "stop web n1, ";
     bench_ask(&b, VERB_RESTART, "files", "");
-    ck_assert_str_eq(carry_out(), STOPS RESTART "start app n1, ");
+    expect(STOPS RESTART "start app n1, ");
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
 }
 
@@ -174,7 +179,7 @@ TEST(a_slow_stop_at_the_end_of_a_chain_is_awaited)
     bench_ask(&b, VERB_RESTART, "files", "");
     service(WEB)->deadline_ms += 60000;
     bench_wait(&b, 50000);
-    ck_assert_str_eq(carry_out(), STOPS RESTART STARTS);
+    expect(STOPS RESTART STARTS);
 }
 
 TEST(a_group_moves_if_the_restart_fails)
@@ -182,8 +187,7 @@ TEST(a_group_moves_if_the_restart_fails)
     begin(true);
     failing = RESTART;
     bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
-    ck_assert_str_eq(carry_out(),
-                     STOPS RESTART "stop files n1, start files n2, start app n2, start web n2, ");
+    expect(STOPS RESTART "stop files n1, start files n2, start app n2, start web n2, ");
 }
 
 TEST(a_group_moves_if_one_of_it_does_not_start_again)
@@ -204,23 +208,23 @@ TEST(after_a_failed_command_the_checks_decide, .rows = 2)
     failing = RESTART;
     bench_ask(&b, VERB_PAUSE, "", "");
     bench_ask(&b, VERB_RESTART, "files", "");
-    ck_assert_str_eq(carry_out(), STOPS RESTART);
+    expect(STOPS RESTART);
     if (is_broken)
         bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
     bench_wait(&b, GRACE_MS);
     bench_say(&b, 1, FILES_N1, STATE_OK); /* A repair by hand starts nothing during a pause. */
-    ck_assert_str_eq(carry_out(), is_broken ? "" : STARTS);
+    expect(is_broken ? "" : STARTS);
     bench_ask(&b, VERB_RESUME, "", "");
-    ck_assert_str_eq(carry_out(), is_broken ? STARTS : "");
+    expect(is_broken ? STARTS : "");
 }
 
 TEST(the_grace_of_a_service_that_failed_first_is_not_awaited)
 {
     begin(true);
     bench_say(&b, 1, APP_N1, STATE_CRITICAL);
-    ck_assert_str_eq(carry_out(), "stop web n1, restart app n1, ");
+    expect("stop web n1, restart app n1, ");
     bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
-    ck_assert_str_eq(carry_out(), "stop app n1, " RESTART);
+    expect("stop app n1, " RESTART);
 }
 
 TEST(observation_reports_the_stop)
@@ -230,7 +234,51 @@ TEST(observation_reports_the_stop)
         service(i)->is_observed = true;
     bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
     ck_assert(bench_told(&b, EVENT_DECISION, "would stop it"));
-    ck_assert_str_eq(carry_out(), "");
+    expect("");
+}
+
+static void take_random_step(uint32_t dice)
+{
+    static const char *const failures[] = {RESTART,         "restart app n1, ", "stop web n1, ",
+                                           "stop app n1, ", "start app n1, ",   "start web n2, "};
+    static const enum verb verbs[] = {VERB_RESTART,      VERB_RESTART,       VERB_FAILOVER,
+                                      VERB_PAUSE_OBJECT, VERB_RESUME_OBJECT, VERB_RESUME_OBJECT};
+    uint32_t kind = dice % 16, one = dice / 16 % MEMBERS, other = dice / 96 % SERVICES;
+    char done[LINE_SIZE] = "";
+    failing = failures[one];
+    if (kind < 4)
+        bench_say(&b, 1, one, kind == 0 ? STATE_CRITICAL : STATE_OK);
+    else if (kind < 6)
+        bench_ask(&b, verbs[one], service_name(service((int32_t)other)), "");
+    else if (kind == 6)
+        bench_reach(&b, one % 2 ? "n1" : "n2", other > 0);
+    else if (kind == 7)
+        bench_wait(&b, GRACE_MS);
+    else
+        end_order(done);
+}
+
+/* The explorer and the simulator have neither chains nor groups. */
+TEST(no_service_stays_stopped_after_random_events, .rows = 60)
+{
+    uint64_t dice = (uint64_t)_i;
+    begin(_i % 2);
+    core_node(b.core, 0)->fence_timeout_ms = core_node(b.core, 1)->fence_timeout_ms = 0;
+    for (int i = 0; i < 100; i++) {
+        dice = dice * 6364136223846793005U + 1442695040888963407U;
+        take_random_step((uint32_t)(dice >> 33));
+    }
+    failing = "";
+    for (uint32_t i = 0; i < 2 * MEMBERS; i++) {
+        bench_say(&b, 1, i % MEMBERS, STATE_OK);
+        bench_reach(&b, i % 2 ? "n1" : "n2", true);
+        bench_ask(&b, VERB_RESUME_OBJECT, service_name(service((int32_t)i % SERVICES)), "");
+        bench_wait(&b, 700000);
+        for (char done[LINE_SIZE] = ""; end_order(done);)
+            done[0] = '\0';
+    }
+    for (int32_t i = 0; i < SERVICES; i++)
+        ck_assert_str_eq(core_service_phase(b.core, i), "steady");
 }
 
 SUITE(.teardown = end);
