@@ -17,7 +17,7 @@ from scenario import SCENARIOS, scenario  # noqa: E402
 
 SLOW_S = 400
 FAST_KERNEL = "init_on_alloc=0 norandmaps nokaslr lsm=capability"  # Agents start hundreds of processes.
-NGINX = "pid /run/nginx.pid; events {} http { access_log off; server { listen 80; root /srv/www; } }"
+NGINX = "pid /run/nginx.pid; error_log /run/nginx.log; events {} http { server { listen 80; root /srv/www; } }"
 SCENARIOS.clear()
 
 

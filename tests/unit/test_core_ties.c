@@ -104,6 +104,18 @@ TEST(test_rule_32_a_follower_takes_its_head_along)
     ck_assert_str_eq(place(WEB), "n2");
 }
 
+TEST(a_group_leaves_a_lost_node_whose_checks_have_no_result, .rows = 2)
+{
+    draft.adjust = web_goes_with_db;
+    open_settled();
+    b.core->rules = RULES_HEALTH - (uint32_t)_i;
+    bench_say(&b, 1, 0, STATE_UNKNOWN); /* web on n1 */
+    bench_say(&b, 1, 3, STATE_UNKNOWN); /* db on n1 */
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, 10000);
+    ck_assert_str_eq(place(DB), _i == 0 ? "n2" : "n1");
+}
+
 /* Nothing is done on account of what is only observed, whichever of the two is the head. */
 static void check_web_stays(void)
 {

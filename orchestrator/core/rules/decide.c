@@ -385,7 +385,11 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
         return;
     }
     if (active->verdict == STATE_UNKNOWN) {
-        decide_unmeasured(core, s, trace, d);
+        /* Checks that run on a lost node have no result, but a follower may have lost its address.
+         */
+        if (core->rules < RULES_HEALTH || node->reach != REACH_DOWN ||
+            !decide_for_followers(core, service, trace, d))
+            decide_unmeasured(core, s, trace, d);
         return;
     }
     if (active->verdict != STATE_CRITICAL) {
