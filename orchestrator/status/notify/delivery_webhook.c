@@ -214,6 +214,8 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     jsonw_text(w, "severity", severity);
     jsonw_text(w, "cluster", notice->cluster);
     jsonw_text(w, "object", item->object);
+    /* Nagstamon shows only one of the alerts that have the same name and instance. */
+    jsonw_text(w, "instance", item->object);
     if (service[0] != '\0')
         jsonw_text(w, "service", service);
     if (node[0] != '\0')
