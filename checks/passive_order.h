@@ -6,6 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* This time marks a state from the log, which is older than any result. */
+enum { PASSIVE_RESTORED_S = 1 };
+
 /* A latest time in the future comes from a clock that has been corrected since, and means nothing.
  * time_s is 0 for a result without a timestamp. */
 static inline bool passive_is_late(int64_t time_s, uint32_t latest_s, int64_t now_s)

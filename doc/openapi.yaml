@@ -427,12 +427,27 @@ paths:
     post:
       tags: [act]
       summary: Submit results of passive checks
-      description: The content of http.passive_secret_file is also accepted as the token. See ephor.conf(5), PASSIVE CHECKS.
+      description: The content of http.passive_secret_file is also accepted as the token. A sender that repeats requests adds ?retries=1, and gets 503 while a checker starts. See ephor.conf(5), PASSIVE CHECKS.
       security: *needed
       requestBody: {required: true, content: {text/plain: {schema: {type: string}}, application/json: {schema: {type: object}}}}
       responses:
         '200': {description: 'The number of accepted results, and why others were rejected', content: {application/json: {schema: {type: object, required: [taken, refused, why], properties: {taken: {type: integer}, refused: {type: integer}, why: {type: array, items: {type: string}}}}}}}
         default: *error
+  /api/v1/command:
+    post:
+      tags: [act]
+      summary: Execute one external command of Nagios, other than the result of a check
+      description: from-nagios.md lists the commands.
+      security: *needed
+      requestBody: {required: true, content: {text/plain: {schema: {type: string}}}}
+      responses: *done
+  /api/v1/command-error:
+    post:
+      tags: [act]
+      summary: Show an error of the command file as a problem of this controller for an hour; an empty body clears it
+      security: *needed
+      requestBody: {content: {text/plain: {schema: {type: string}}}}
+      responses: *done
   /api/v1/config/apply:
     post:
       tags: [admin]

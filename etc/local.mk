@@ -21,6 +21,14 @@ etc/systemd/ephor.conf: $(top_srcdir)/etc/systemd/ephor.sysusers.in
 EPHOR_SUBSTITUTE = sed -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g' \
 	-e 's|[@]localstatedir[@]|$(localstatedir)|g' -e 's|[@]datadir[@]|$(datadir)|g'
 
+dist_systemdsystemunit_DATA = etc/systemd/ephor-commands.socket
+nodist_systemdsystemunit_DATA += etc/systemd/ephor-commands.service
+CLEANFILES += etc/systemd/ephor-commands.service
+EXTRA_DIST += etc/systemd/ephor-commands.service.in
+etc/systemd/ephor-commands.service: $(top_srcdir)/etc/systemd/ephor-commands.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) etc/systemd && sed 's|[@]bindir[@]|$(bindir)|' \
+	  $(top_srcdir)/etc/systemd/ephor-commands.service.in >$@.tmp && mv $@.tmp $@
+
 # The packages ephor and ephor-node can be installed alone or together, so each has a copy under a name of its own.
 HANDOVERS = etc/systemd/ephor-handover etc/systemd/ephor-node-handover
 HANDOVER_UNITS = etc/systemd/ephor-handover.service etc/systemd/ephor-node-handover.service

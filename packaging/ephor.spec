@@ -111,7 +111,7 @@ exit 0
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
-    systemctl disable --now ephor.service ephor-handover.service
+    systemctl disable --now ephor-commands.socket ephor.service ephor-handover.service
 fi
 [ "$1" != 0 ] || %{_libexecdir}/%{name}/ephor-command remove %{_libexecdir}/%{name}/ephor-node-portable
 exit 0
@@ -151,6 +151,8 @@ exit 0
 %{_prefix}/lib/%{name}/databases
 %{_prefix}/lib/sysusers.d/ephor.conf
 %{_unitdir}/ephor.service
+%{_unitdir}/ephor-commands.service
+%{_unitdir}/ephor-commands.socket
 %{_unitdir}/ephor-handover.service
 %dir %{_unitdir}/session-.scope.d
 %{_unitdir}/session-.scope.d/ephor-handover.conf

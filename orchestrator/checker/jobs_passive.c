@@ -1,11 +1,15 @@
 /* Checks that somebody else runs: their results come when they come. What is scheduled here is to
  * look how old the last one is. */
+#include "checks/params.h"
 #include "checks/passive_order.h"
 #include "checks/plugin_output.h"
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"
+#include "orchestrator/machine/fact_message.h"
 #include "orchestrator/sys/now.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 void job_look_at_age(struct jobs *jobs, struct job *job)
@@ -26,9 +30,26 @@ void job_look_at_age(struct jobs *jobs, struct job *job)
     job_learn(jobs, job, &o, 0);
 }
 
+/* Each event replaces the failing items, which makes it news (check_news.h). All controllers derive
+ * the same names. With a single item, the filter of item_set.h would miss one event in a thousand.
+ */
+static void add_event_items(struct observation *o, int64_t time_s)
+{
+    enum { ITEMS = 4 };
+    for (; o->state != EPHOR__STATE__STATE_OK && o->item_count < ITEMS; o->item_count++) {
+        struct observation_item *item = &o->items[o->item_count];
+        item->state = (uint8_t)o->state;
+        text_format(item->name, sizeof(item->name), "%u %lld %llx", (unsigned)o->item_count,
+                    (long long)time_s, (unsigned long long)fact_digest(o->output));
+    }
+}
+
 static void take_result(struct jobs *jobs, struct job *job, const Ephor__PassiveResult *result)
 {
     struct observation o = {.state = (Ephor__State)((unsigned)result->state % 4)};
+    bool is_restored = result->time_s == PASSIVE_RESTORED_S;
+    if (is_restored && job->is_known)
+        return;
     struct job_more *more = job_change_more(jobs, job);
     if (more != NULL) {
         int64_t now_s = now_wall_ms() / 1000;
@@ -41,6 +62,8 @@ static void take_result(struct jobs *jobs, struct job *job, const Ephor__Passive
                                           sizeof(o.output), o.perfdata, sizeof(o.perfdata));
     if (o.output[0] == '\0')
         text_copy(o.output, sizeof(o.output), "(it came without a text)");
+    if (!is_restored && check_param(job->check, "volatile")[0] != '\0')
+        add_event_items(&o, result->time_s);
     job_learn(jobs, job, &o, now_wall_ms());
 }
 
@@ -75,16 +98,44 @@ void job_recall(struct jobs *jobs, struct job *job)
         recall_passive(jobs, job, &last);
 }
 
-/* There may be hundreds of thousands of jobs, and few results: each job is looked at once. Results
- * without one are another checker's, or of another policy. */
+struct sorted_result {
+    const char *check;
+    size_t place; /* The results of one check keep their order. */
+};
+
+static int compare_checks(const void *a, const void *b)
+{
+    const struct sorted_result *x = a, *y = b;
+    return strcmp(x->check, y->check);
+}
+
+static int compare_results(const void *a, const void *b)
+{
+    const struct sorted_result *x = a, *y = b;
+    int order = compare_checks(a, b);
+    return order != 0 ? order : (x->place > y->place) - (x->place < y->place);
+}
+
+/* There may be hundreds of thousands of jobs, and after a restart as many results. Results without
+ * a job are another checker's, or of another policy. */
 void jobs_take_passive(struct jobs *jobs, const Ephor__PassiveResults *results)
 {
+    size_t count = results->n_results;
+    struct sorted_result *sorted = calloc(count + 1, sizeof(*sorted));
+    PRE(sorted != NULL);
+    for (size_t i = 0; i < count; i++)
+        sorted[i] = (struct sorted_result){results->results[i]->check, i};
+    qsort(sorted, count, sizeof(*sorted), compare_results);
     for (size_t i = 0; i < jobs->count; i++) {
         struct job *job = jobs->list[i];
         if (job->check->kind != EPHOR__CHECK_KIND__PASSIVE)
             continue;
-        for (size_t r = 0; r < results->n_results; r++)
-            if (strcmp(results->results[r]->check, job->id) == 0)
-                take_result(jobs, job, results->results[r]);
+        const struct sorted_result key = {job->id, 0};
+        const struct sorted_result *r = bsearch(&key, sorted, count, sizeof(key), compare_checks);
+        while (r != NULL && r > sorted && compare_checks(r - 1, &key) == 0)
+            r--;
+        for (; r != NULL && r < sorted + count && compare_checks(r, &key) == 0; r++)
+            take_result(jobs, job, results->results[r->place]);
     }
+    free(sorted);
 }

@@ -308,6 +308,7 @@ int ask_pause(const struct ctl *ctl);
 int ask_resume(const struct ctl *ctl);
 int ask_fence(const struct ctl *ctl);
 int ask_passive(const struct ctl *ctl);
+int forward_commands(const struct ctl *ctl);
 int ask_maintenance(const struct ctl *ctl);
 int ask_roll(const struct ctl *ctl);
 int ask_ack(const struct ctl *ctl);

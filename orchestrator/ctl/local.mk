@@ -58,6 +58,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster/show_observers.c \
 	orchestrator/ctl/commands/ask_silence.c \
 	orchestrator/ctl/commands/ask_cutover.c \
+	orchestrator/ctl/commands/command_file.c \
 	orchestrator/ctl/commands/ask_fence.c \
 	orchestrator/ctl/commands/drain_site.c \
 	orchestrator/ctl/commands/ask_maintenance.c \

@@ -135,6 +135,9 @@ static const struct subcommand subcommands[] = {
      OPERANDS_MAX, TAKES(HAS(CONSISTENT), HAS(OUTPUT), HAS(DRY_RUN), HAS(CONFIG)), run_discover},
     {"passive", "passive NODE CHECK ok|warning|critical|unknown [TEXT]",
      "report the result of a passive check, such as a backup", 3, 4, TAKES_NONE, ask_passive},
+    {"command-file", "command-file FILE",
+     "execute external commands of Nagios from a named pipe, a file, or - for standard input", 1, 1,
+     TAKES_NONE, forward_commands},
     {"setup",
      "setup [--service NAME] [--node NAME=ADDRESS]... [--vip ADDRESS] [--interface NAME]\n"
      "        [--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]...\n"

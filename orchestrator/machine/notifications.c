@@ -48,18 +48,30 @@ bool notifications_is_view_only(const struct notifications *notifications, const
     return false;
 }
 
+static uint32_t limit_downtimes(const struct core *core)
+{
+    enum { DOWNTIMES_EACH = 4 };
+    uint32_t max = SILENCES_MAX + DOWNTIMES_EACH * (core->shape.nodes + core->shape.services);
+    return max < DOWNTIMES_MAX ? max : DOWNTIMES_MAX;
+}
+
+uint32_t notifications_downtime_room(const struct notifications *notifications,
+                                     const struct core *core)
+{
+    uint32_t max = limit_downtimes(core), count = notifications->counts[SILENCE_DOWNTIME];
+    return count < max ? max - count : 0;
+}
+
 /* Each kind has its own limit, so that downtimes cannot keep a problem from being acknowledged. */
 static const char *why_full(const struct notifications *notifications, const struct core *core,
                             enum silence_kind kind, char text[LINE_SIZE])
 {
-    enum { DOWNTIMES_EACH = 4 };
     uint32_t max = core->rules >= RULES_BULK_SILENCES ? SILENCES_MAX : SILENCES_FIRST_MAX;
     uint32_t count =
         notifications->counts[SILENCE_ACKNOWLEDGEMENT] + notifications->counts[SILENCE_DOWNTIME];
     const char *what = "acknowledgements and downtimes";
     if (core->rules >= RULES_HEALTH && kind == SILENCE_DOWNTIME) {
-        max += DOWNTIMES_EACH * (core->shape.nodes + core->shape.services);
-        max = max < DOWNTIMES_MAX ? max : DOWNTIMES_MAX;
+        max = limit_downtimes(core);
         count = notifications->counts[kind];
         what = "downtimes";
     } else if (core->rules >= RULES_HEALTH) {
@@ -114,13 +126,13 @@ static void keep(struct notifications *notifications, uint32_t place, const stru
         notifications->silences[place] = *silence;
 }
 
-/* Returns how many there were. A recurring downtime is only meant if its hours are named. */
+/* Returns how many there were. */
 static uint32_t take_out(struct notifications *notifications, const Ephor__SilenceRequest *asked)
 {
     uint32_t count = 0;
     for (struct silence *s = NULL;
          (s = notifications_find_asked(notifications, asked, s)) != NULL;) {
-        s->has_ended = strcmp(s->recurrence.hours, asked->hours) == 0;
+        s->has_ended = silence_is_meant(s, asked);
         count += s->has_ended;
     }
     notifications->counts[asked->kind] -= count;
@@ -230,6 +242,7 @@ void notifications_apply(struct notifications *notifications, const struct core 
     char refusal[LINE_SIZE] = "", none[] = "";
     if (core->rules < RULES_RECURRENCE || one.kind != EPHOR__SILENCE_KIND__DOWNTIME)
         one.hours = none;
+    one.selects = one.selects && core->rules >= RULES_SELECTED_SILENCES;
     for (size_t i = 0; i < count; i++) {
         if (i % SILENCES_MAX == 0) /* The index has 16 bits, however long the request is. */
             notifications_compact(notifications);

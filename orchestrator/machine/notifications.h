@@ -67,6 +67,16 @@ static inline bool silence_has_expired(const struct silence *silence, int64_t wa
     return silence->until_wall_ms > 0 && wall_ms >= silence->until_wall_ms;
 }
 
+enum { RULES_SELECTED_SILENCES = RULES_HEALTH };
+
+/* The command file disables notifications by a downtime with this reason. */
+#define REASON_DISABLED "notifications are disabled"
+
+/* Would the request end this silence of its object? A recurring downtime is only meant if its hours
+ * are named. A request that `selects` compares its reason and start, if it has them, and means
+ * REASON_DISABLED only by name. */
+bool silence_is_meant(const struct silence *silence, const Ephor__SilenceRequest *asked);
+
 /* Does the target of a critical problem still serve? Earlier rules have not recorded that. */
 enum impact { IMPACT_UNRECORDED, IMPACT_SERVES, IMPACT_OUTAGE };
 
@@ -154,6 +164,10 @@ struct silence *notifications_find_asked(const struct notifications *notificatio
                                          const struct silence *newer);
 
 /* ---- questions */
+
+/* Returns how many further downtimes are accepted, from RULES_HEALTH on. */
+uint32_t notifications_downtime_room(const struct notifications *notifications,
+                                     const struct core *core);
 
 /* NULL: it was never told anything. */
 const struct notified_receiver *notifications_receiver(const struct notifications *notifications,

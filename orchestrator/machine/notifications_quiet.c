@@ -218,6 +218,27 @@ struct occurrence silence_period(const struct silence *silence, int64_t wall_ms)
     return next;
 }
 
+/* A downtime whose start had passed began with its request. */
+static bool has_start(const struct silence *silence, int64_t start_ms)
+{
+    enum { LATE_MS = 600000 };
+    int64_t late_ms = silence->from_wall_ms == silence->since_wall_ms ? LATE_MS : 0;
+    return start_ms <= silence->from_wall_ms && start_ms >= silence->from_wall_ms - late_ms;
+}
+
+bool silence_is_meant(const struct silence *silence, const Ephor__SilenceRequest *asked)
+{
+    if (silence->kind != (enum silence_kind)asked->kind ||
+        strcmp(silence->recurrence.hours, asked->hours) != 0)
+        return false;
+    if (!asked->selects)
+        return true;
+    if (asked->from_wall_ms != 0 && !has_start(silence, asked->from_wall_ms))
+        return false;
+    return asked->reason[0] == '\0' ? strcmp(silence->reason, REASON_DISABLED) != 0
+                                    : strcmp(silence->reason, asked->reason) == 0;
+}
+
 static bool is_current(const struct silence *silence, int64_t wall_ms)
 {
     struct occurrence period = silence_period(silence, wall_ms);

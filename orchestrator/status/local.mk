@@ -84,6 +84,9 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/observed.c orchestrator/status/view/observed.h \
 	orchestrator/status/list_columns.h \
 	orchestrator/status/observer_links.c orchestrator/status/observer_links.h \
+	orchestrator/status/nagios/external_command.c orchestrator/status/nagios/external_command.h \
+	orchestrator/status/nagios/external_objects.c orchestrator/status/nagios/external_objects.h \
+	orchestrator/status/nagios/post_command.c \
 	orchestrator/status/passive/passive.c orchestrator/status/passive/passive.h \
 	orchestrator/status/passive/passive_json.c orchestrator/status/passive/passive_json.h \
 	orchestrator/status/passive/passive_lines.c orchestrator/status/passive/passive_lines.h \

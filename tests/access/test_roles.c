@@ -18,6 +18,8 @@ static const struct guarded {
     {"POST /act", TOKEN_OPERATE, "what=pause"},
     {"POST /api/v1/acknowledge", TOKEN_OPERATE, "{\"object\":\"web\"}"},
     {"POST /api/v1/announce", TOKEN_OPERATE, NULL},
+    {"POST /api/v1/command", TOKEN_OPERATE, NULL},
+    {"POST /api/v1/command-error", TOKEN_OPERATE, NULL},
     {"POST /api/v1/discovery/accept", TOKEN_OPERATE, "{\"source\":\"a\"}"},
     {"POST /api/v1/downtime", TOKEN_OPERATE, "{\"object\":\"web\"}"},
     {"POST /api/v1/failover", TOKEN_OPERATE, "{\"service\":\"web\"}"},

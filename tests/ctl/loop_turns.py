@@ -50,6 +50,8 @@ NEED_LOGINS = ("/login", "/login/callback", "/ack")
 BODIES = {
     "passive": ["".join(f"[0] PROCESS_SERVICE_CHECK_RESULT;web1;{name};0;fine\n" for name in names) for names in
                 ([f"customer-{i:05}/web1/tcp" for i in range(1, 5000, 7)], ["no such check"] * 1000)],
+    "command": [f"[0] SCHEDULE_SVC_CHECK;{NODE};no such service;0", f"[0] ENABLE_HOST_SVC_NOTIFICATIONS;{NODE}"],
+    "command_error": [""],
     "recheck": [{"object": NODE}],
     "failover": [{"service": "customer-00003"}],
     "maintenance": [{"node": "web3", "on": True}, {"node": "web3", "on": False}],

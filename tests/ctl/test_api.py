@@ -369,6 +369,7 @@ POSTS = {
     "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"}, "discovery/accept": {"source": "none"},
     "adopt": {"service": "none"}, "hand-back": {"service": "none"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
+    "command": "[0] SCHEDULE_HOST_CHECK;n1;0\n", "command-error": "",
     "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {}, "cluster/clear-dropped": {},
     "cluster/tie-breaker": {"gateway": "192.0.2.1"}}
 

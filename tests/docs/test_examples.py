@@ -20,7 +20,7 @@ from harness import Daemon, Folder, claim, run_cases  # noqa: E402
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 USAGE = 2
 SETTINGS = {"name", "nodes", "checks", "vips", "services", "receivers", "notify", "templates", "fences", "http",
-            "sites", "quorum", "defaults", "public", "roll", "recovery", "include", "login", "discover"}
+            "sites", "quorum", "defaults", "public", "roll", "recovery", "include", "login", "discover", "push"}
 STUBS = {
     "node": ("nodes", 'address = "192.0.2.{}";'),
     "check": ("checks", 'type = "tcp"; port = 80; # {}'),

@@ -1,5 +1,6 @@
 /* Any bytes as results of passive checks: each line is taken or refused, and the end is reached. */
 #include "orchestrator/base/charset.h"
+#include "orchestrator/status/nagios/external_command.h"
 #include "orchestrator/status/passive/passive_json.h"
 
 #include <stdlib.h>
@@ -25,6 +26,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     if (passive_from_json(buf_string(&text), text.size, "n!c", NULL, &line, &e) == ERR_OK &&
         line.state > 3)
+        abort();
+    struct external_command command;
+    if (text.size > 0 && external_command_parse(text.data, &command, &e) == ERR_OK &&
+        command.verb == EXTERNAL_DOWNTIME && command.end_s <= command.start_s)
         abort();
     buf_close(&text);
     return 0;

@@ -48,7 +48,8 @@ def list_clients(build: str) -> list[Job]:
 
 def list_guides(build: str) -> list[Job]:
     """They use the packages and the image of the system test, which every share includes."""
-    seconds = {"tutorial_failover": 60, "tutorial_monitoring": 120, "ansible_pair": 180, "ansible_three": 150}
+    seconds = {"tutorial_failover": 60, "tutorial_monitoring": 120, "ansible_pair": 180, "ansible_three": 150,
+               "nagios_cutover": 30}
     return [Job(name, [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--guide", name],
                 seconds[name], limit=2400, alone=True) for name in seconds]
 
@@ -71,6 +72,7 @@ def list_parts(build: str) -> Parts:
                           for name in ("haproxy", "prometheus", "traefik")],
             "icinga": [script(build, f"icinga_{name}", seconds, "ctl/test_icinga.py", name)
                        for name, seconds in (("same_states", 45), ("agent", 20))],
+            "nagios": [script(build, f"nagios_{name}", 40, f"nagios/test_{name}.py") for name in ("commands", "tools")],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
             "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
             "week": [Job("week_of_random_errors",

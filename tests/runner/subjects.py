@@ -46,6 +46,7 @@ SUBJECTS = {
                       "lab/translated"),
     "logins": Subject("actor/*login machine/login_ status/view/login_ ctl/drill/drill_logins sys/ssh/",
                       "lab/fresh_logins"),
+    "nagios": Subject("*nagios *passive ctl/commands/command_file etc/systemd/ephor-commands", "nagios_*"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
     "pair": Subject("consensus/lineage core/rules/data_ core/rules/parting machine/histories "

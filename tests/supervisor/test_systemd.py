@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import run_cases  # noqa: E402
 
 SKIP = 77
-USERS = {"ephor", "ephor-checker", "ephor-plugins", "ephor-actor", "ephor-status"}
+USERS = {"ephor", "ephor-checker", "ephor-plugins", "ephor-actor", "ephor-status", "ephor-commands"}
 EXPOSURE = 35  # 3.5 of 10; less is better
 
 

@@ -516,7 +516,8 @@ TEST(a_configuration_comes_out)
                "    command = [ \"/there\", \"$ADDRESS$\", \"1\" ];\n"
                "    interval = \"30s\"; retry = \"10m\"; timeout = \"1m\";\n");
     ASSERT_HAS("  web-1-Current-Load : { mode = \"observe\"; members = ( { node = \"web-1\"; } ); "
-               "checks = [ \"Current-Load\" ]; flaps_max = 3; flaps_window = \"10m\"; };\n");
+               "checks = [ \"Current-Load\" ]; alias = \"Current Load\"; flaps_max = 3; "
+               "flaps_window = \"10m\"; };\n");
     ASSERT_HAS("  sw-Current-Load : {");
     ASSERT_HAS("  odd : { address = \"x\"; transport = \"none\"; };\n");
     ASSERT_HAS("command = [ \"/there\", \"http://x\", \"1\" ];");

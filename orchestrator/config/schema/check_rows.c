@@ -110,6 +110,9 @@ const struct conf_row conf_check_rows[] = {
     CHOICE("checks.*.stale_state", "unknown|warning|critical", .only = "passive",
            .flags = CONF_IN_DEFAULTS, .fallback = "\"unknown\"",
            .help = "State after that time without a new result."),
+    BOOL("checks.*.volatile", .only = "passive", .flags = CONF_PARAM, .fallback = "false",
+         .help = "If true, results are events, such as traps: a further one in the same state is "
+                 "notified, too."),
     TEXT("checks.*.alias", TEXT, 159, .formerly = "told_as", .only = "passive", .flags = CONF_PARAM,
          .fallback = "\"\"",
          .help = "Name that other programs use for this check when they send results. \"\": its "

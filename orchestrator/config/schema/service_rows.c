@@ -66,6 +66,10 @@ const struct conf_row conf_service_rows[] = {
      .help = "Services that Ephor keeps available."},
     USE("services.*.use"),
     NOTES("services.*"),
+    TEXT("services.*.alias", TEXT, 159, .fallback = "\"\"",
+         .help =
+             "Name that the command file uses for this service on its nodes. \"\": its name, or "
+             "that of a check."),
     LABELS("services.*.labels",
            .help = "Labels by which selectors find the service. false: the same as no label."),
     {.path = "services.*.members",

@@ -94,6 +94,7 @@ static bool put_passive(struct nagios *nagios, const struct nagios_definition *o
                           : "type = \"passive\"; alias = ");
     buf_quote(out, name);
     buf_text(out, ";\n    ");
+    buf_text(out, nagios_is_on(of, "is_volatile", false) ? "volatile = true; " : "");
     put_freshness(nagios, of, out);
     return !out->failed;
 }

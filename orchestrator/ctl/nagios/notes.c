@@ -211,7 +211,7 @@ bool nagios_wants(struct nagios *nagios, enum nagios_type type, const struct nag
             "active_checks_enabled passive_checks_enabled check_freshness "
             "freshness_threshold notifications_enabled notification_interval "
             "notification_options notification_period "
-            "contacts contact_groups servicegroups flap_detection_enabled",
+            "contacts contact_groups servicegroups flap_detection_enabled is_volatile",
         [NAGIOS_HOSTDEPENDENCY] = "use dependent_host_name dependent_hostgroup_name "
                                   "host_name hostgroup_name",
         [NAGIOS_SERVICEDEPENDENCY] =

@@ -23,6 +23,16 @@ struct writer {
 
 /* ---------------------------------------------------------------- names */
 
+/* Other programs go on using the old name. */
+static void put_alias(const char *old, const char *name, struct buf *out)
+{
+    if (strcmp(old, name) == 0 || strlen(old) > ALIAS_MAX)
+        return;
+    buf_text(out, " alias = ");
+    buf_quote(out, old);
+    buf_text(out, ";");
+}
+
 /* ---------------------------------------------------------------- checks */
 
 /* Write a check of that body; its name. */
@@ -157,11 +167,7 @@ static void write_host(struct writer *w, struct nagios_definition *host)
     buf_format(out, "  # %s, from %s:%u\n  %s : { address = \"%s\"; transport = \"%s\";", name,
                host->place.file, host->place.line, host->slug, host->address,
                needs_ssh(host) ? "ssh" : "none");
-    if (strcmp(name, host->slug) != 0 && strlen(name) <= ALIAS_MAX) {
-        buf_text(out, " alias = ");
-        buf_quote(out, name);
-        buf_text(out, ";");
-    }
+    put_alias(name, host->slug, out);
     if (check != NULL)
         buf_format(out, " checks = [ \"%s\" ];", check);
     put_labels(w->nagios, host, NULL, out);
@@ -211,6 +217,7 @@ static void write_service(struct writer *w, const struct nagios_assignment *a)
         before = ", ";
     }
     buf_text(out, *before == ',' ? " ];" : "");
+    put_alias(nagios_get(a->service, "service_description"), a->check, out);
     nagios_put_flaps(w->nagios, a->service, out);
     put_labels(w->nagios, a->host, a, out);
     buf_text(out, " };\n");

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/envelope.h"
+#include "orchestrator/quorum/peers/passive.h"
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -90,6 +91,7 @@ static void report_again(struct quorum *q)
         return;
     q->presence.told_index = q->machine.index;
     peers_send_policy(q);
+    passive_restore(q);
 }
 
 void presence_set_resolver(struct quorum *q, const Ephor__ResolverState *state)

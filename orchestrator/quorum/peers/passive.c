@@ -2,8 +2,12 @@
  * opinion of them as of everything else. They cost the log nothing. */
 #include "orchestrator/quorum/peers/passive.h"
 
+#include "checks/passive_order.h"
+#include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
+
+#include <stdlib.h>
 
 void passive_give(struct quorum *q, const Ephor__PassiveResults *results)
 {
@@ -23,4 +27,52 @@ void passive_spread(struct quorum *q, const Ephor__PassiveResults *results)
     for (size_t i = 0; members != NULL && i < members->n_members; i++)
         if (members->members[i]->id != q->controller)
             cluster_talk(q, members->members[i]->id, talk);
+}
+
+static bool is_passive(Ephor__CheckKind kind)
+{
+    return kind == EPHOR__CHECK_KIND__PASSIVE;
+}
+
+/* The log does not know the age of a result. So an OK must not be one that expires, and no action
+ * may depend on the check. */
+static bool can_restore(const struct core *core, const struct check *check, uint32_t fresh_ms)
+{
+    bool is_observed = check->scope == SCOPE_MEMBER &&
+                       core_service(core, core_member(core, check->target)->service)->is_observed;
+    return (is_observed || !check->failover) && check->told != STATE_UNKNOWN &&
+           (check->told != STATE_OK || fresh_ms == 0);
+}
+
+void passive_restore(struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    /* Until the log mentions this run, the state may be an old one. */
+    if (core == NULL || q->seat == 0 || core->controllers[q->seat - 1].run != q->proposals.run)
+        return;
+    const ProtobufCBinaryData policy = machine_policy_bytes(&q->machine);
+    size_t count = 0;
+    Ephor__Check **checks = policy_take_checks(&policy, is_passive, &count);
+    Ephor__PassiveResults results = EPHOR__PASSIVE_RESULTS__INIT;
+    Ephor__PassiveResult *list = calloc(count + 1, sizeof(*list));
+    results.results = calloc(count + 1, sizeof(Ephor__PassiveResult *));
+    for (size_t i = 0; checks != NULL && list != NULL && results.results != NULL && i < count;
+         i++) {
+        int32_t number = core_find_check(core, checks[i]->id);
+        if (number == NONE || !can_restore(core, core_check(core, number), checks[i]->fresh_ms))
+            continue;
+        const struct check *check = core_check(core, number);
+        const char *text = check->told == STATE_OK ? "" : core_check_more(core, check)->text;
+        ephor__passive_result__init(&list[i]);
+        list[i].check = checks[i]->id;
+        list[i].state = (Ephor__State)check->told;
+        list[i].output = (char *)(uintptr_t)(text[0] != '\0' ? text : "(as before the restart)");
+        list[i].time_s = PASSIVE_RESTORED_S;
+        results.results[results.n_results++] = &list[i];
+    }
+    if (results.n_results > 0)
+        passive_give(q, &results);
+    free(results.results);
+    free(list);
+    policy_free_checks(checks, count);
 }

@@ -203,8 +203,10 @@ void peers_connect(struct quorum *q, Ephor__Role role, uint32_t instance, int fd
         peers_send_lead(q);
         peers_send_orders(q, true);
     }
-    if (role == EPHOR__ROLE__CHECKER)
+    if (role == EPHOR__ROLE__CHECKER) {
         connectivity_report(q);
+        passive_restore(q);
+    }
 }
 
 void peers_close(struct quorum *q)

@@ -80,6 +80,9 @@ static void find_reasons(const struct view *view, const struct finding *f,
     problem->is_unconnected = f->check != NONE && view_cannot_connect(view, f->check);
     problem->news_ms = f->check == NONE ? 0 : check_news_ms(view->core, f->check);
     problem->news_wall_ms = view_wall_ms(view, problem->news_ms);
+    if (f->check != NONE)
+        problem->earlier_news_ms =
+            core_check_more(view->core, core_check(view->core, f->check))->news.before_ms;
     problem->rests = is_seen && view_rests(view, &newest);
     /* No other service can make a certificate expire. */
     bool is_of_certificate =

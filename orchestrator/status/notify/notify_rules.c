@@ -197,8 +197,11 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
         return NEWS_NEW;
     }
     if (problem->news_ms > told->news_ms) {
+        /* A stream of events must not postpone its message for ever. */
+        int64_t since_ms =
+            problem->earlier_news_ms > told->news_ms ? told->last_wall_ms : problem->news_wall_ms;
         *due_ms =
-            max_of(past(problem->news_wall_ms, now_ms) + receiver->after_ms,
+            max_of(past(since_ms, now_ms) + receiver->after_ms,
                    past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
         return NEWS_NEW;
     }

@@ -47,6 +47,7 @@ struct notify_problem {
     int64_t better_wall_ms; /* likewise */
     int64_t alone_wall_ms;  /* likewise, to cease to depend on a cause */
     int64_t news_ms, news_wall_ms; /* check_news_ms, by both clocks */
+    int64_t earlier_news_ms;       /* of the items before those */
     int64_t recheck_wall_ms;  /* when its downtime or maintenance was seen to have ended, or 0 */
     bool is_unconfirmed;      /* Its check, or that of a cause, has not confirmed it since then. */
     int32_t service, node;    /* what it is about; NONE */

@@ -1,5 +1,6 @@
 #include "orchestrator/status/passive/passive.h"
 
+#include "checks/params.h"
 #include "checks/passive_order.h"
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/jsonw.h"
@@ -145,6 +146,8 @@ static int add_result(struct passive *p, const Ephor__Check *check, const struct
     result->state = line->state;
     result->output = output;
     result->time_s = line->time_s;
+    if (line->time_s == 0 && check_param(check, "volatile")[0] != '\0')
+        result->time_s = now_wall_ms() / 1000; /* This distinguishes events with the same text. */
     p->pointers[p->count++] = result;
     return ERR_OK;
 }
@@ -269,6 +272,15 @@ static void passive_close(struct passive *p)
     buf_close(&p->troubles);
 }
 
+/* Checkers receive the policy only after the controller has caught up with the log. */
+static bool are_checkers_ready(const struct feed *feed)
+{
+    for (uint32_t i = 0; i < feed->process_count; i++)
+        if (feed->processes[i].role == EPHOR__ROLE__CHECKER && !feed->processes[i].is_up)
+            return false;
+    return feed->has_caught_up && feed->process_count > 0;
+}
+
 static void take_request(void *data, struct http_request *request)
 {
     struct routes *routes = data;
@@ -278,6 +290,11 @@ static void take_request(void *data, struct http_request *request)
     if (p.machine->policy == NULL) {
         reply_error(&routes->counts, HANDLER_PASSIVE, request, 503, "unavailable",
                     "there is no policy yet: send it again");
+        return;
+    }
+    if (http_query(request, "retries") != NULL && !are_checkers_ready(routes->feed)) {
+        reply_error(&routes->counts, HANDLER_PASSIVE, request, 503, "unavailable",
+                    "the checkers are starting: send it again");
         return;
     }
     buf_init(&p.troubles, ANSWER_MAX / 2);

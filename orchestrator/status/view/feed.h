@@ -91,6 +91,8 @@ struct feed {
     char file_trouble[ERR_TEXT_SIZE];   /* why ephord would not start with its file as it is now */
     char access_trouble[ERR_TEXT_SIZE]; /* a file that one of its processes may not use */
     int64_t reload_wall_ms, reload_ok_wall_ms;
+    char command_error[ERR_TEXT_SIZE]; /* the latest one of the command file, or "" */
+    int64_t command_error_ms;
 
     uint32_t controller;
     char controller_name[NAME_SIZE];

@@ -37,8 +37,8 @@ static size_t write_notes(struct buf *out, const struct source_object *object)
 {
     size_t count = 0;
     for (struct source_setting s = {.value = NULL}; source_next_setting(object, &s);) {
-        if (s.value[0] != '"' ||
-            (strcmp(s.name, "description") != 0 && strcmp(s.name, "runbook") != 0))
+        if (s.value[0] != '"' || (strcmp(s.name, "description") != 0 &&
+                                  strcmp(s.name, "runbook") != 0 && strcmp(s.name, "alias") != 0))
             continue;
         buf_format(out, "%s.%s ", object->path, s.name);
         write_unquoted(out, s.value);
@@ -129,6 +129,11 @@ static const char *find_line(const struct label_index *labels, const char *group
 const char *labels_of(const struct label_index *labels, enum labelled kind, const char *name)
 {
     return find_line(labels, kind == LABELLED_NODE ? "nodes" : "services", name, "");
+}
+
+const char *labels_find_alias(const struct label_index *labels, const char *group, const char *name)
+{
+    return find_line(labels, group, name, ".alias");
 }
 
 static void find_label(const void *data, const char *name, char value[LABEL_SIZE])

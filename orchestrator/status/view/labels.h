@@ -27,6 +27,10 @@ void labels_close(struct label_index *labels);
 /* "os=linux db=true"; "": it has none. */
 const char *labels_of(const struct label_index *labels, enum labelled kind, const char *name);
 
+/* Returns the alias of an object in the group "services" or "checks", or "". */
+const char *labels_find_alias(const struct label_index *labels, const char *group,
+                              const char *name);
+
 bool labels_match(const struct label_index *labels, enum labelled kind, const char *name,
                   const struct selector *selector);
 

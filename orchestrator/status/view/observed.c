@@ -39,6 +39,7 @@ bool observed_read(const struct results *results, uint32_t check, struct observe
     to->state = from.state & 3;
     to->serves = from.serves;
     to->is_truncated = from.is_truncated;
+    to->is_passive = from.found_s != 0;
     to->started_wall_ms = from.started_wall_ms;
     to->asked_from_wall_ms = from.asked_from_s * INT64_C(1000);
     to->duration_us = from.duration_us;

@@ -21,6 +21,7 @@ struct observed { /* the latest observation of a check */
     uint8_t state; /* Nagios code */
     bool serves;   /* although the state is CRITICAL */
     bool is_truncated;
+    bool is_passive;
     char reason[32];
     int64_t started_wall_ms;
     int64_t asked_from_wall_ms; /* see struct result */

@@ -58,6 +58,20 @@ static void find_unjoined(struct view *view)
                   member->address);
 }
 
+static void find_command_error(struct view *view)
+{
+    enum { SHOWN_MS = 3600000 };
+    const struct feed *feed = view->feed;
+    if (feed->command_error[0] == '\0' || now_mono_ms() - feed->command_error_ms >= SHOWN_MS)
+        return;
+    struct diagnosis *d =
+        view_add_note(view, STATE_WARNING, "command file", "%s", feed->command_error);
+    d->kind = DIAGNOSIS_UNKNOWN;
+    text_copy(d->next, sizeof(d->next),
+              _("'journalctl -u ephor-commands' lists the failed commands; this warning ends an "
+                "hour after the last one"));
+}
+
 void findings_add_own(struct view *view)
 {
     const struct feed *feed = view->feed;
@@ -78,6 +92,7 @@ void findings_add_own(struct view *view)
     find_certificate_problem(view);
     find_history_problem(view);
     find_unjoined(view);
+    find_command_error(view);
     if (!feed->is_responsive)
         view_add_note(view, STATE_WARNING, "ephor", "only observes for a while: %s",
                       feed->calm_text);

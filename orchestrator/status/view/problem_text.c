@@ -52,7 +52,7 @@ static void drop_state_word(char text[LINE_SIZE])
 }
 
 /* The log has the output with which the state changed. A disk goes on filling after that, so
- * measured values come from the latest result. */
+ * measured values and the reports of other programs come from the latest result. */
 static const char *write_output(const struct view *view, int32_t i, char text[LINE_SIZE])
 {
     const struct check *check = core_check(view->core, i);
@@ -60,8 +60,8 @@ static const char *write_output(const struct view *view, int32_t i, char text[LI
     struct observed result;
     text_copy(text, LINE_SIZE,
               logged[0] == '\0' ? _(state_name((enum state)check->verdict)) : logged);
-    if (diagnose_is_measured(view->core, i) && view_result(view, i, &result) &&
-        result.state == check->verdict)
+    if (view_result(view, i, &result) && result.state == check->verdict &&
+        (result.is_passive || diagnose_is_measured(view->core, i)))
         text_format_words(text, LINE_SIZE, "%.*s", (int)strcspn(result.output, "\n"),
                           result.output);
     drop_state_word(text);
