@@ -74,6 +74,7 @@ static void arrange_service(const struct row *row)
     service_settings(web)->restart_grace_ms = GRACE_MS;
     web->run = row->has_stop ? RUN_ACTIVE : web->run;
     web->can_promote = web->can_demote = row->has_roles;
+    draft_empty_nodes(b.core);
     web->fencing = row->needs_fence ? FENCING_REQUIRED : web->fencing;
     web->is_observed = row->is_observed;
     web->phase = row->is_moving ? PHASE_STOPPING : PHASE_STEADY;

@@ -143,7 +143,7 @@ static const struct {
     {"ssu", NULL, observed, "", ""},
 };
 
-TEST(the_first_placement_follows_what_runs, .rows = COUNT_OF(arrivals))
+TEST(test_rule_49_the_first_placement_follows_what_runs, .rows = COUNT_OF(arrivals))
 {
     draft.adjust = arrivals[_i].adjust;
     arrive(arrivals[_i].members, arrivals[_i].holder);
@@ -177,7 +177,7 @@ TEST(the_instance_that_a_person_leaves_running_is_adopted)
     ck_assert_str_eq(commands(), "");
 }
 
-TEST(only_a_declaration_replaces_a_probe, .rows = 2)
+TEST(test_rule_48_only_a_declaration_replaces_a_probe, .rows = 2)
 {
     arrive("ssu", NULL);
     bench_ask(&b, VERB_FAILOVER, "web", "n1");

@@ -47,6 +47,7 @@ static void arrange(const struct obstacle *row)
     web->phase = row->is_moving ? PHASE_RELEASING : PHASE_STEADY;
     web->active = row->is_standby ? 1 : 0;
     web->run = row->runs_on_active ? RUN_ACTIVE : web->run;
+    draft_empty_nodes(b.core);
     web->is_stop_failed = row->is_stop_failed;
     service_settings(web)->restart_budget = row->has_no_budget ? 0 : 1;
     member->verdict = STATE_CRITICAL;

@@ -701,6 +701,8 @@ TEST(test_rule_28_observe_tells_and_does_nothing)
     bench_say(&b, 1, 1, STATE_CRITICAL);
     draft.adjust = NULL; /* from now on it acts: it is where it works */
     ck_assert(bench_adopt(&b, &draft));
+    bench_done(&b, ORDER_PROBE, "n1");
+    bench_done(&b, ORDER_PROBE, "n2");
     ck_assert_str_eq(bench_active(&b), "n1");
 }
 

@@ -68,6 +68,25 @@ TEST(test_the_second_line_cannot_make_a_position_invalid)
     ck_assert(!p.has_confirming && p.unapplied == 0 && p.count == 1);
 }
 
+TEST(a_standby_that_boots_as_a_primary_is_demoted, .rows = 3)
+{
+    bool has_booted = _i > 0, has_own_writes = _i == 2;
+    begin(0, "primary 100", "standby 100", "standby 100");
+    for (uint64_t boot = 1; boot <= 1U + has_booted; boot++)
+        bench_take(&b, (struct fact){.kind = FACT_REACH,
+                                     .reach = {.controller = 1,
+                                               .node = "n3",
+                                               .reachable = true,
+                                               .text = "",
+                                               .frozen = "",
+                                               .boot = boot}});
+    report("primary 100", "standby 100", has_own_writes ? "primary 120" : "primary 90");
+    ck_assert_int_eq(bench_order(&b, ORDER_DEMOTE, "n3") != 0, has_booted);
+    if (has_booted)
+        bench_done(&b, ORDER_DEMOTE, "n3");
+    ck_assert_int_eq(bench_order(&b, ORDER_REJOIN, "n3") != 0, has_booted && !has_own_writes);
+}
+
 TEST(test_a_position_can_name_48_servers)
 {
     char text[POSITION_TEXT_SIZE] = "primary unit=transactions synchronous=0";

@@ -6,7 +6,6 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -67,8 +66,7 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
     char name[ID_SIZE];
     if (p->instance == instance)
         return;
-    if (instance == INSTANCE_ABSENT &&
-        (p->instance == INSTANCE_FOUND || p->instance == INSTANCE_POSSIBLE))
+    if (instance == INSTANCE_ABSENT && probe_is_positive(core, member))
         unconfirmed_stop_forget(core, member);
     if (instance == INSTANCE_FOUND)
         journal_add(effects, s->active == NONE || s->is_observed ? SEVERITY_INFO : SEVERITY_WARNING,
@@ -202,10 +200,8 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     const struct service *s = core_service(core, m->service);
     struct member_probe *p = change(core, member);
     bool is_managed = s->active == member && !s->is_observed;
-    if (is_managed && p->instance != INSTANCE_ABSENT)
+    if (is_managed && (p->instance != INSTANCE_ABSENT || p->monitor == MONITOR_NONE))
         set_instance(core, member, INSTANCE_MANAGED, effects);
-    if (is_managed && p->monitor == MONITOR_NONE)
-        p->instance = INSTANCE_MANAGED;
     p->was_down &= !is_managed;
     if (is_managed || m->step == STEP_STOPPING || core_node(core, m->node)->reach != REACH_UP) {
         p->due_ms = p->order != 0 ? core->at_ms : p->due_ms;
@@ -241,6 +237,9 @@ static void review_replica(struct core *core, const struct replication *r, int32
         return;
     p->due_ms = 0;
     core_change_member(core, core_member(core, member))->unconfirmed_stop_ms = core->at_ms;
+    struct replica *replica = replication_replica(core, r, member);
+    if (position_missing(&r->seen, &replica->position) == 0) /* A rejoin would discard nothing. */
+        replica->rejoin_ms = core->at_ms;
 }
 
 bool probe_review(struct core *core, int32_t service, struct effects *effects)
@@ -327,10 +326,12 @@ void probe_forget(struct core *core, int32_t service)
         forget_member(core, i);
 }
 
-void probe_assume_managed(struct core *core, int32_t service)
+void probe_assume_managed(struct core *core)
 {
-    const struct service *s = core_service(core, service);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
-         i++)
-        change(core, i)->instance = INSTANCE_MANAGED;
+    for (int32_t i = 0; i < core_member_count(core); i++) {
+        const struct service *s = core_service(core, core_member(core, i)->service);
+        if (has_roles(core, s) && !s->is_observed &&
+            (s->active != NONE || s->from != NONE || s->phase != PHASE_STEADY))
+            change(core, i)->instance = INSTANCE_MANAGED;
+    }
 }

@@ -21,6 +21,12 @@ static inline const struct member_probe *probe_of(const struct core *core, int32
     return &core_member_more(core, core_member(core, member))->probe;
 }
 
+static inline bool probe_is_positive(const struct core *core, int32_t member)
+{
+    uint8_t instance = probe_of(core, member)->instance;
+    return instance == INSTANCE_FOUND || instance == INSTANCE_POSSIBLE;
+}
+
 /* Are its members probed? Those of a replicated service report their roles with their positions. */
 bool probe_applies(const struct core *core, int32_t service);
 
@@ -40,7 +46,7 @@ void probe_note_boot(struct core *core, int32_t node);
 /* All members are probed again before anything is started. */
 void probe_forget(struct core *core, int32_t service);
 
-/* No member is taken to be active by itself, as in a service that earlier rules have placed. */
-void probe_assume_managed(struct core *core, int32_t service);
+/* After an upgrade, the services that earlier rules have placed wait for no probe. */
+void probe_assume_managed(struct core *core);
 
 #endif

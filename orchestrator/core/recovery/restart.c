@@ -7,6 +7,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -177,7 +178,8 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
     case STEP_IDLE: {
         struct decision d;
         int64_t stop_ms = NEVER_MS;
-        if (unconfirmed_stop_begin(core, member, &stop_ms, effects) ||
+        if ((instances_prepare_stop(core, member) &&
+             unconfirmed_stop_begin(core, member, &stop_ms, effects)) ||
             rejoin_begin(core, member, &stop_ms, effects))
             return true;
         if (works && core_member_more(core, m)->tries > 0)
@@ -260,6 +262,8 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             core_member_more(core, m)->order != f->outcome.order ||
             strcmp(core_node(core, m->node)->name, f->outcome.node) != 0)
             continue;
+        if (m->step == STEP_STOPPING)
+            probe_note_stop(core, i, f->outcome.result == RESULT_DONE);
         if (m->step == STEP_STOPPING)
             unconfirmed_stop_outcome(core, i, f, effects);
         else if (m->step == STEP_REJOINING)

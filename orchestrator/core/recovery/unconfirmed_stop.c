@@ -3,7 +3,6 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
-#include "orchestrator/core/rules/instances.h"
 
 static const struct node *node_of(const struct core *core, const struct member *m)
 {
@@ -68,10 +67,9 @@ void unconfirmed_stop_forget(struct core *core, int32_t member)
 /* What an open move begins and ends is for that to stop. */
 static bool may_run(const struct core *core, const struct service *s, int32_t member)
 {
-    bool is_moving = s->phase != PHASE_STEADY &&
-                     (member == s->target ||
-                      (member == s->from && probe_of(core, member)->instance != INSTANCE_FOUND &&
-                       probe_of(core, member)->instance != INSTANCE_POSSIBLE));
+    bool is_moving =
+        s->phase != PHASE_STEADY &&
+        (member == s->target || (member == s->from && !probe_is_positive(core, member)));
     return core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0 &&
            service_has_stop(s) && !s->is_spread && !s->is_observed && member != s->active &&
            !is_moving;
@@ -107,16 +105,15 @@ bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
         unconfirmed_stop_forget_failures(core, m);
     if (core_member_more(core, m)->unconfirmed_stop_ms > core->at_ms && !can_be_asked(core, m))
         ask_again(core, m);
-    if (!instances_prepare_stop(core, member) || !is_due(core, member, wake_ms))
+    if (!is_due(core, member, wake_ms))
         return false;
-    bool is_probed = probe_of(core, member)->instance == INSTANCE_FOUND ||
-                     probe_of(core, member)->instance == INSTANCE_POSSIBLE;
     core_change_member(core, m)->order = core->index;
     m->step = STEP_STOPPING;
     m->wake_ms = core->at_ms + (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS;
     journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s, %s",
                 s->run == RUN_ACTIVE ? "stop" : "demote", node_of(core, m)->name,
-                is_probed ? "which is a standby" : "whose stop was never confirmed");
+                probe_is_positive(core, member) ? "which is a standby"
+                                                : "whose stop was never confirmed");
     return true;
 }
 
@@ -155,7 +152,6 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
                               struct effects *effects)
 {
     struct member *m = core_member(core, member);
-    probe_note_stop(core, member, f->outcome.result == RESULT_DONE);
     if (f->outcome.result != RESULT_DONE) {
         stop_failed(core, m,
                     f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result),

@@ -7,12 +7,15 @@
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 
 /* Another cluster manager may start it again each time, and Ephor does not fight that. */
 enum { STOPS_MAX = 3, STOPS_WINDOW_MS = 3600000 };
+
+enum { BUSY_MS = 500 };
 
 enum { RANK_FOLLOWER = 1, RANK_ADDRESS = 2, RANK_HEAD = 4, RANK_FOUND = 8 };
 
@@ -285,7 +288,17 @@ bool instances_prepare_stop(struct core *core, int32_t member)
         if (instance_of(core, member) == INSTANCE_FOUND)
             budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);
     }
-    return core_member_more(core, m)->unconfirmed_stop_ms == 0 || !awaits_dependant(core, m);
+    int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
+    if (due_ms == 0 || due_ms > core->at_ms)
+        return true;
+    /* A boot concerns all services of a node at once. A move has had its turn already. */
+    if (may_be_active(core, member) && service_of(core, member)->phase == PHASE_STEADY &&
+        service_of(core, member)->active != NONE &&
+        !command_limit_has_room(core, m->node, NULL, &(struct decision){.wake_ms = NEVER_MS})) {
+        core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms + BUSY_MS;
+        return true;
+    }
+    return !awaits_dependant(core, m);
 }
 
 /* ---------------------------------------------------------------- starts */
@@ -397,7 +410,8 @@ enum state instances_problem(const struct core *core, int32_t service, char text
         return STATE_CRITICAL;
     }
     FOR_EACH_MEMBER (s, i) {
-        bool is_found = instance_of(core, i) == INSTANCE_FOUND;
+        bool is_found =
+            instance_of(core, i) == INSTANCE_FOUND && core_node_of(core, i)->reach == REACH_UP;
         if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING ||
             (is_found ? s->is_observed : s->fencing == FENCING_NONE))
             continue;

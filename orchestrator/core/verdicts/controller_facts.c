@@ -45,11 +45,8 @@ static void follow_rules(struct core *core, struct effects *effects)
         stale_services(core);
     bool has_probed = core->rules >= RULES_PROBE;
     core->rules = known;
-    for (int32_t i = 0; i < core_service_count(core) && !has_probed; i++) {
-        const struct service *s = core_service(core, i);
-        if (!s->is_observed && (s->active != NONE || s->from != NONE || s->phase != PHASE_STEADY))
-            probe_assume_managed(core, i);
-    }
+    if (!has_probed)
+        probe_assume_managed(core);
     core->is_many_stale = core->is_fence_stale = true;
 }
 

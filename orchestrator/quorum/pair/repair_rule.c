@@ -56,8 +56,7 @@ static bool may_repair(const struct keeper *k, int32_t member)
         !core_is_active(core, member) || s->is_stop_failed ||
         unconfirmed_stop_find(core, s) != NONE)
         return false;
-    if (data_hold_applies(core, m->service) ||
-        instances_find_rival(core, member, NULL, &(struct decision){0}) != RIVAL_NONE)
+    if (data_hold_applies(core, m->service))
         return false;
     return k->is_current || repair_is_stateless(core, m->service);
 }
@@ -113,6 +112,8 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
     const struct service *s = core_service(core, m->service);
     /* Only a leader compares the data of a primary, and starts services in their order. */
     if (has_roles(core, m->service) || (s->is_tied && has_data(core, m->service)))
+        return false;
+    if (instances_find_rival(core, check->target, NULL, &(struct decision){0}) != RIVAL_NONE)
         return false;
     return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
 }
