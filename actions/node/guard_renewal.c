@@ -14,6 +14,7 @@
 #include <netinet/ip6.h>
 #include <netinet/tcp.h>
 #include <netpacket/packet.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -26,6 +27,7 @@
 enum {
     PRIORITY = -460, /* No firewall or connection tracking sees the packets. */
     STEPS = 16,      /* So many timeouts lie between one power of two and the next. */
+    ARRIVAL_MS = 10,
     ARP_SIZE = 28,
     ARP_TARGET_OFFSET = 24,
 };
@@ -204,6 +206,18 @@ bool renewal_extend(struct system *system, const struct nft_set *set, const stru
     return found.left_ms >= timeout_ms || send_packet(&system->renewal, set, key, timeout_ms);
 }
 
+/* A busy kernel leaves ARP packets to ksoftirqd, which may need this processor. */
+static bool has_arrived(struct system *system, const struct nft_set *set, const struct nft_key *key,
+                        int64_t timeout_ms)
+{
+    for (int waited_ms = 0; waited_ms < ARRIVAL_MS; waited_ms++) {
+        if (nft_get_element(&system->queries, set, key).left_ms > timeout_ms - 1000)
+            return true;
+        poll(NULL, 0, 1);
+    }
+    return false;
+}
+
 bool renewal_set(struct system *system, const struct nft_set *set, const struct nft_key *key,
                  int64_t timeout_ms)
 {
@@ -212,5 +226,5 @@ bool renewal_set(struct system *system, const struct nft_set *set, const struct 
     add_rules(system, set, timeout_ms, 1);
     return nft_get_element(&system->queries, set, key).timeout_ms >= timeout_ms &&
            send_packet(&system->renewal, set, key, timeout_ms) &&
-           nft_get_element(&system->queries, set, key).left_ms > timeout_ms - 1000;
+           has_arrived(system, set, key, timeout_ms);
 }

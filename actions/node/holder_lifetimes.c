@@ -40,7 +40,10 @@ void holder_choose_lifetimes(const struct holder *holder, struct lease *lease, i
 {
     int64_t left_ms = lease->until_ms - holder->now_ms + extra_ms;
     lease->life_s = (uint32_t)((left_ms > INT32_MAX ? INT32_MAX : left_ms + 999) / 1000 + BEHIND_S);
-    lease->owned_ms = lease->life_s * INT64_C(1000) + OWNED_MS;
+    int64_t owned_ms = lease->life_s * INT64_C(1000) + OWNED_MS;
+    /* Each other timeout needs a transaction, so a line that is merely late changes none. */
+    if (lease->owned_ms < owned_ms - OWNED_MIN_MS || lease->owned_ms > owned_ms + OWNED_MIN_MS)
+        lease->owned_ms = owned_ms;
     lease->extra_ms = extra_ms;
 }
 
@@ -89,7 +92,7 @@ static enum holder_need renew_batch(struct holder *holder)
         holder_choose_lifetimes(holder, lease, extra_ms);
         lease->address_change = ADDRESS_SET;
         if (lease->owned_ms != owned_ms ||
-            lease->owned_until_ms < holder->now_ms + lease->owned_ms - OWNED_MS + OWNED_MIN_MS)
+            lease->owned_until_ms < holder->now_ms + lease->life_s * INT64_C(1000) + OWNED_MIN_MS)
             lease->guard_change = GUARD_OWN;
         owns |= lease->guard_change == GUARD_OWN;
         count++;
