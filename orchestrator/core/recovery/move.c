@@ -550,14 +550,6 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
 
 /* ---------------------------------------------------------------- outcomes */
 
-static void report_outcome(const struct service *s, const struct fact *f, struct effects *effects)
-{
-    journal_add(effects, f->outcome.result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_ERROR,
-                EVENT_OUTCOME, service_name(s), "%s on %s: %s%s%s",
-                order_kind_name(f->outcome.kind), f->outcome.node, result_name(f->outcome.result),
-                f->outcome.text[0] ? ": " : "", f->outcome.text);
-}
-
 /* The hook before a move refuses it by its exit status alone. */
 static void before_ended(struct core *core, int32_t service, const struct fact *f,
                          struct effects *effects)
@@ -576,7 +568,7 @@ bool move_outcome(struct core *core, int32_t service, const struct fact *f, stru
     uint64_t after = core_service_more(core, s)->after_order;
     if (kind == ORDER_AFTER && after != 0 && after == f->outcome.order) {
         core_change_service(core, s)->after_order = 0;
-        report_outcome(s, f, effects);
+        move_report_outcome(s, f, effects);
         return true;
     }
     bool is_open = ((kind == ORDER_STOP || kind == ORDER_DEMOTE) && s->phase == PHASE_STOPPING) ||
@@ -586,7 +578,7 @@ bool move_outcome(struct core *core, int32_t service, const struct fact *f, stru
     if (!is_open || s->order != f->outcome.order ||
         strcmp(core_node_of(core, asked)->name, f->outcome.node) != 0)
         return false;
-    report_outcome(s, f, effects);
+    move_report_outcome(s, f, effects);
     if (kind == ORDER_BEFORE)
         before_ended(core, service, f, effects);
     else if (s->phase == PHASE_STOPPING && is_done)

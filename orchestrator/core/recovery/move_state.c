@@ -100,3 +100,11 @@ void move_report_decision(const struct core *core, const struct service *s, cons
     if (target != s->from && target != NONE && !s->is_observed)
         journal_mark(effects, DECIDED_MOVE);
 }
+
+void move_report_outcome(const struct service *s, const struct fact *f, struct effects *effects)
+{
+    journal_add(effects, f->outcome.result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_ERROR,
+                EVENT_OUTCOME, service_name(s), "%s on %s: %s%s%s",
+                order_kind_name(f->outcome.kind), f->outcome.node, result_name(f->outcome.result),
+                f->outcome.text[0] ? ": " : "", f->outcome.text);
+}

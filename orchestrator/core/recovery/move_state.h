@@ -32,5 +32,6 @@ enum rival move_find_rival(struct core *core, const struct service *s);
 /* Writes the decision of a move that has just begun to the journal. */
 void move_report_decision(const struct core *core, const struct service *s, const char *why,
                           struct effects *effects);
+void move_report_outcome(const struct service *s, const struct fact *f, struct effects *effects);
 
 #endif
