@@ -33,6 +33,7 @@ set_clone() { # MEMBERS, or "" if the agent does not promote
     esac
     set_promotable
     set_meta "clone_max=$1" globally_unique=false
+    export OCF_RESKEY_crm_feature_set="${OCF_RESKEY_crm_feature_set:-3.16.2}" # that of Pacemaker 2.1.5
 }
 # This stands in for Pacemaker's tools. It keeps the node's own promotion score in the file $EPHOR_SCORE, with "-" for a
 # deleted one. Nodes keep it, so a new text needs a new number in the name of its folder.
