@@ -378,10 +378,16 @@ def noted(lab):
         return f.read().split("\n")[:-1]
 
 
+def noting_service(name, ties=""):
+    commands = " ".join(f'{verb} = [ "/run/node/note", "{verb}", "{name}" ];' for verb in ("start", "stop", "restart"))
+    return (f'{name} : {{ members = ( {{ node = "n1"; priority = 200; }}, {{ node = "n2"; }} );\n'
+            f'checks = [ "runs" ]; run = "active"; {commands} {ties} }};\n')
+
+
 @scenario(tier="slow", controllers=3, settle=False, seconds=30, edits=(
-    *TIED, ('checks = [ "ssh" ]; run', 'checks = [ "sound" ]; restart = [ "/run/node/note", "restart", "db" ]; run'),
-    ('    ping : {', '    sound : { command = [ "/usr/bin/test", "!", "-e", "/run/node/broken" ]; via = "ssh";\n'
-                     '              exit_status = "script"; interval = "1s"; };\n    ping : {')))
+    ("services : {", "services : {" + noting_service("db") + noting_service("app", 'requires = [ "db" ];')),
+    ('    ping : {', '    runs : { command = [ "/usr/bin/test", "-e", "/run/node/$SERVICE$.runs" ]; via = "ssh";\n'
+                     '             exit_status = "script"; interval = "1s"; };\n    ping : {')))
 def a_restart_stops_what_requires_it_first(lab):
     """The leader is lost during the first stop. A requested restart does what its forecast says, even in a pause."""
     cycle = ["stop app", "restart db", "start app"]
@@ -393,10 +399,11 @@ def a_restart_stops_what_requires_it_first(lab):
 
     os.symlink(lab.path("n1", "noted"), lab.path("noted"))
     write_script(lab, "note", 'cd /run/node; echo "$1 $2" >>noted\n'
-                 'case $1 in restart) rm -f broken ;; stop) until [ -e go ]; do sleep 0.1; done ;; esac')
+                 'case $1 in stop) until [ -e go ] || [ ! -e $2.runs ]; do sleep 0.1; done; rm -f $2.runs ;;\n'
+                 '*) touch $2.runs ;; esac')
     lab.cluster.form()
     await_steady(["start db", "start app"])
-    write_script(lab, "broken", "")
+    os.remove(lab.path("n1", "db.runs"))
     wait_for("app is being stopped", lambda: "stop app" in noted(lab), 30)
     lab.cluster.leader().kill()
     write_script(lab, "go", "")
