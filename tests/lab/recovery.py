@@ -389,12 +389,13 @@ def noting_service(name, ties=""):
     ('    ping : {', '    runs : { command = [ "/usr/bin/test", "-e", "/run/node/$SERVICE$.runs" ]; via = "ssh";\n'
                      '             exit_status = "script"; interval = "1s"; };\n    ping : {')))
 def a_restart_stops_what_requires_it_first(lab):
-    """The leader is lost during the first stop. A requested restart does what its forecast says, even in a pause."""
+    """The leader is lost during the first stop. A requested restart matches its forecast, even in a pause."""
     cycle = ["stop app", "restart db", "start app"]
 
     def await_steady(commands):
         wait_for("all is steady", lambda: len(noted(lab)) >= len(commands) and all(
-            s["phase"] == "steady" and s["active"] == "n1" for s in lab.cluster.leader().json("status")["services"]), 60)
+            s["phase"] == "steady" and s["active"] == "n1"
+            for s in lab.cluster.leader().json("status")["services"]), 60)
         claim(noted(lab) == commands, f"{noted(lab)}")
 
     os.symlink(lab.path("n1", "noted"), lab.path("noted"))
