@@ -196,6 +196,14 @@ TEST(a_failed_stop_prevents_the_start_unless_the_checks_fail_there, .rows = 2)
     ck_assert_str_eq(commands(), _i == 0 ? "" : "start web n1");
 }
 
+TEST(a_stop_that_hangs_prevents_the_start)
+{
+    arrive("sfs", NULL);
+    bench_wait(&b, 10000);
+    ck_assert_str_eq(commands(), "");
+    ck_assert_int_eq(bench_rule(&b), RULE_PROBE_FIRST);
+}
+
 TEST(a_restart_waits_for_a_standby_that_has_booted)
 {
     settle_on_n1("Ass");

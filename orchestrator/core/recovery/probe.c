@@ -79,8 +79,7 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
 }
 
 /* A failing check is no proof before the first start: it may be mistyped, or the instance may hang.
- * Later it is enough, because a needless stop could harm the active member. A stop that fails
- * there has most likely found nothing to stop. */
+ * Later it is enough, because a needless stop could harm the active member. */
 static enum instance_state judge_by_checks(const struct core *core, int32_t member,
                                            enum signs signs)
 {
@@ -93,8 +92,8 @@ static enum instance_state judge_by_checks(const struct core *core, int32_t memb
     if (signs == SIGNS_AWAITED &&
         (known != INSTANCE_UNPROBED || core->at_ms < probe_of(core, member)->begun_ms + PLACING_MS))
         return known;
-    return is_first && core_member_more(core, m)->failed_stops == 0 ? INSTANCE_POSSIBLE
-                                                                    : INSTANCE_ABSENT;
+    bool is_stuck = probe_is_positive(core, member) && core_member_more(core, m)->failed_stops > 0;
+    return is_first || is_stuck ? INSTANCE_POSSIBLE : INSTANCE_ABSENT;
 }
 
 /* After a boot SSH often works before the server does, which then starts as a master after all. */
@@ -107,10 +106,8 @@ static enum instance_state judge_by_address(const struct core *core, int32_t mem
     if (p->instance == INSTANCE_MANAGED || p->instance == INSTANCE_ABSENT)
         return p->was_down && signs == SIGNS_PASS ? INSTANCE_POSSIBLE
                                                   : (enum instance_state)p->instance;
-    if (p->has_address && (s->active == NONE || s->is_observed))
-        return INSTANCE_FOUND;
-    bool is_down = signs == SIGNS_FAIL && core_member_more(core, m)->failed_stops > 0;
-    return is_down ? INSTANCE_ABSENT : INSTANCE_POSSIBLE;
+    return p->has_address && (s->active == NONE || s->is_observed) ? INSTANCE_FOUND
+                                                                   : INSTANCE_POSSIBLE;
 }
 
 static void judge_without_monitor(struct core *core, int32_t member, struct effects *effects)
@@ -289,13 +286,28 @@ void probe_note_address(struct core *core, int32_t member, bool has_address)
     note_change(core, member);
 }
 
-void probe_note_stop(struct core *core, int32_t member, bool is_done)
+/* Commands such as "nginx -s stop" fail if nothing runs. One that hangs may have met an instance
+ * that hangs, too. */
+static bool has_found_nothing(const struct core *core, int32_t member, const struct fact *stop)
+{
+    return probe_of(core, member)->monitor == MONITOR_NONE &&
+           probe_of(core, member)->instance == INSTANCE_POSSIBLE &&
+           probe_read_checks(core, member) == SIGNS_FAIL && stop->outcome.result == RESULT_FAILED &&
+           !text_starts_with(stop->outcome.text, "exit 124") &&
+           !text_starts_with(stop->outcome.text, "exit 137");
+}
+
+void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
 {
     const struct member_probe *p = probe_of(core, member);
     if (!probe_applies(core, core_member(core, member)->service) || p->instance == INSTANCE_ABSENT)
         return;
-    if (is_done)
+    if (f->kind != FACT_OUTCOME || f->outcome.result == RESULT_DONE) {
         change(core, member)->instance = INSTANCE_MANAGED;
+    } else if (has_found_nothing(core, member, f)) {
+        set_instance(core, member, INSTANCE_ABSENT, NULL);
+        change(core, member)->was_down = true;
+    }
     note_change(core, member);
 }
 

@@ -40,7 +40,8 @@ int64_t probe_next_ms(const struct core *core, int32_t service);
 void probe_outcome(struct core *core, const struct fact *f, struct effects *effects);
 
 void probe_note_address(struct core *core, int32_t member, bool has_address);
-void probe_note_stop(struct core *core, int32_t member, bool is_done);
+/* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */
+void probe_note_stop(struct core *core, int32_t member, const struct fact *f);
 void probe_note_boot(struct core *core, int32_t node);
 
 /* All members are probed again before anything is started. */

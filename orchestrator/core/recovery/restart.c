@@ -262,14 +262,14 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             core_member_more(core, m)->order != f->outcome.order ||
             strcmp(core_node(core, m->node)->name, f->outcome.node) != 0)
             continue;
-        if (m->step == STEP_STOPPING)
-            probe_note_stop(core, i, f->outcome.result == RESULT_DONE);
-        if (m->step == STEP_STOPPING)
+        if (m->step == STEP_STOPPING) {
             unconfirmed_stop_outcome(core, i, f, effects);
-        else if (m->step == STEP_REJOINING)
+            probe_note_stop(core, i, f);
+        } else if (m->step == STEP_REJOINING) {
             rejoin_outcome(core, i, f, effects);
-        else
+        } else {
             restart_ended(core, i, f, effects);
+        }
         return true;
     }
     return false;

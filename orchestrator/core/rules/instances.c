@@ -393,7 +393,7 @@ bool instances_refuse_move(struct core *core, int32_t target, const struct fact 
             unconfirmed_stop_forget(core, i);
         else
             unconfirmed_stop_note(core, i);
-        probe_note_stop(core, i, true);
+        probe_note_stop(core, i, f);
     }
     return false;
 }
