@@ -274,6 +274,17 @@ TEST(a_group_is_stopped_from_the_top)
     ck_assert_str_eq(commands(), "stop web n2");
 }
 
+TEST(an_observed_service_without_results_is_not_down)
+{
+    draft.run = RUN_EVERYWHERE;
+    draft.adjust = observed;
+    bench_open(&b, &draft);
+    bench_wait(&b, 60000);
+    ck_assert_int_eq(web()->verdict, STATE_UNKNOWN);
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
+}
+
 TEST(a_new_member_is_probed)
 {
     draft.members[0][2] = 0;

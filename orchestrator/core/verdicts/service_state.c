@@ -10,6 +10,15 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
 
+/* Passive checks have no result until their sender reports, which may take a day. */
+static bool is_unmeasured(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->verdict != STATE_UNKNOWN)
+            return false;
+    return s->member_count > 0;
+}
+
 /* A service without an active member may be serving its clients until Ephor has looked. */
 static bool is_unexplored(const struct core *core, int32_t service)
 {
@@ -18,7 +27,8 @@ static bool is_unexplored(const struct core *core, int32_t service)
         return true;
     if (core->rules < RULES_PROBE || s->verdict != STATE_UNKNOWN || s->from != NONE)
         return false;
-    if (s->phase == PHASE_COMPARING)
+    if (s->phase == PHASE_COMPARING ||
+        (s->is_observed && s->rule == RULE_NO_CANDIDATE && is_unmeasured(core, s)))
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (probe_applies(core, service) && (s->rule == RULE_ORDERED || s->rule == RULE_TOGETHER) &&
