@@ -7,6 +7,7 @@
 #include "orchestrator/base/ocf.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct active_role { /* where a steady service runs, or leads, alone; by number */
     uint32_t service, node;
@@ -96,4 +97,18 @@ void agent_role_note(struct actor *actor, size_t member, int status)
     if (status == OCF_PROMOTED && member < actor->member_count &&
         is_active(actor, &actor->findings[member]))
         actor->findings[member].has_led = true;
+}
+
+size_t readiness_find_member(const struct actor_node *node, const char *name)
+{
+    for (size_t i = 0; i < node->actor->member_count; i++) {
+        if (node->actor->findings[i].node != node->number)
+            continue;
+        Ephor__Service *service = actor_service_of(node->actor, i);
+        bool is_it = strcmp(service->name, name) == 0;
+        ephor__service__free_unpacked(service, NULL);
+        if (is_it)
+            return i;
+    }
+    return node->actor->member_count;
 }

@@ -48,6 +48,11 @@ static size_t next_member(const struct actor_node *node, size_t from)
 
 /* ---------------------------------------------------------------- what is new */
 
+static bool is_of_address(const char *text)
+{
+    return text != NULL && strstr(text, " is there, and Ephor did not put it there") != NULL;
+}
+
 static void send_findings(struct actor_node *node, Ephor__Readiness *ready)
 {
     if (ready->n_members > 0)
@@ -77,8 +82,7 @@ static void report_findings(struct actor_node *node)
         ephor__service__free_unpacked(service, NULL);
         if (finding->text != NULL)
             member->text = finding->text;
-        member->has_address =
-            strstr(member->text, " is there, and Ephor did not put it there") != NULL;
+        member->has_address = is_of_address(finding->text);
         member->of_setup = finding->is_of_setup;
         if (actor->rules >= RULES_ALONE)
             member->warning = member_warning_report(finding, &warnings[ready.n_members]);
@@ -208,9 +212,25 @@ static void note(struct finding *finding, const char *why, bool is_of_setup)
     }
 }
 
+/* The program that had added an address here has probably moved it to another member. */
+static void ask_other_members(const struct actor_node *node)
+{
+    const struct actor *actor = node->actor;
+    for (size_t i = 0; i < actor->member_count; i++) {
+        if (actor->findings[i].service != actor->findings[node->inquiry.member].service)
+            continue;
+        struct actor_node *other =
+            actor_find_node(actor, actor->policy->nodes[actor->findings[i].node]->name);
+        if (other != NULL && !other->inquiry.is_open)
+            other->inquiry.due_ms = now_mono_ms();
+    }
+}
+
 static void take_answer(struct actor_node *node, const char *why)
 {
     bool is_of_setup = node->inquiry.verify != NULL && why[0] != '\0';
+    if (is_of_address(node->actor->findings[node->inquiry.member].text) && !is_of_address(why))
+        ask_other_members(node);
     node->inquiry.is_amiss |= why[0] != '\0';
     if (why[0] == '\0')
         why = provider_validation_problem(node->actor, node->inquiry.member);
@@ -284,19 +304,6 @@ void readiness_restart(struct actor *actor)
     for (size_t i = 0; i < actor->member_count; i++)
         actor->findings[i].is_known = actor->findings[i].is_scored =
             actor->findings[i].awaits_score = false;
-}
-
-size_t readiness_find_member(const struct actor_node *node, const char *name)
-{
-    size_t i = next_member(node, 0);
-    for (; i < node->actor->member_count; i = next_member(node, i + 1)) {
-        Ephor__Service *service = actor_service_of(node->actor, i);
-        bool is_it = strcmp(service->name, name) == 0;
-        ephor__service__free_unpacked(service, NULL);
-        if (is_it)
-            break;
-    }
-    return i;
 }
 
 bool readiness_hasten(struct actor_node *node)

@@ -262,7 +262,9 @@ static void request_failover(struct core *core, const struct fact *f, struct eff
                       from->name, from->frozen);
         return;
     }
-    if (instances_refuse_move(core, target, f, reply, effects)) {
+    /* A person who was asked about the active member has said nothing about the others. */
+    bool is_declared = f->request.is_stopped && decide_skippable_stop(core, i) == NULL;
+    if (instances_refuse_move(core, target, f, is_declared, reply, effects)) {
         journal_reply(effects, false, "%s is not moved: %s", service_name(s), reply);
         return;
     }

@@ -285,6 +285,72 @@ TEST(an_observed_service_without_results_is_not_down)
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 
+TEST(a_master_is_promoted_again_after_its_boot, .rows = 2)
+{
+    draft.adjust = with_roles;
+    arrive("PPP", "n1");
+    bench_done(&b, ORDER_DEMOTE, "n2");
+    bench_done(&b, ORDER_DEMOTE, "n3");
+    bench_done(&b, ORDER_HOLD, "n1");
+    bench_ask(&b, VERB_PAUSE, "", "");
+    boot("n1", 2);
+    if (_i == 1) /* A cut-over ends like this. */
+        probe_forget(b.core, 0);
+    bench_ask(&b, VERB_RESUME, "", "");
+    for (int32_t i = 1; i < 3 && _i == 1; i++)
+        answer(i, "");
+    ck_assert_str_eq(commands(), "promote web n1");
+    bench_done(&b, ORDER_PROMOTE, "n1");
+    ck_assert_str_eq(commands(), "");
+}
+
+static void with_observed_group(struct core *core)
+{
+    with_group(core);
+    core_service(core, 0)->is_observed = core_service(core, 1)->is_observed = true;
+}
+
+static void open_group(void (*adjust)(struct core *core))
+{
+    draft.services = 2;
+    draft.vip[0].service = 1;
+    draft.can_restart = false;
+    memcpy(draft.members[1], draft.members[0], sizeof(draft.members[0]));
+    draft.adjust = adjust;
+    arrive("AssAss", NULL);
+}
+
+TEST(a_service_is_not_stopped_while_the_one_that_it_requires_is_probed)
+{
+    open_group(with_group);
+    bench_done(&b, ORDER_HOLD, "n1");
+    draft.adjust = with_observed_group;
+    ck_assert(bench_adopt(&b, &draft));
+    draft.adjust = with_group;
+    ck_assert(bench_adopt(&b, &draft));
+    for (int32_t i = 0; i < 6; i++) {
+        ck_assert_str_eq(commands(), "");
+        if (i != 3)
+            answer(i, i == 0 ? PROBE_ACTIVE : "");
+    }
+    ck_assert_str_eq(bench_active(&b), "n1");
+}
+
+TEST(an_observed_group_returns_to_where_it_runs)
+{
+    open_group(with_observed_group);
+    service_settings(web())->moves_max = 1;
+    bench_wait(&b, 10000);
+    bench_say(&b, 1, 3, STATE_CRITICAL);
+    answer(3, "");
+    ck_assert_str_eq(bench_active(&b), "n2");
+    bench_wait(&b, 1000);
+    bench_say(&b, 1, 3, STATE_OK);
+    answer(3, PROBE_ACTIVE);
+    ck_assert_str_eq(bench_active(&b), "n1");
+    ck_assert_int_eq(core_service(b.core, 1)->active, 3);
+}
+
 TEST(a_new_member_is_probed)
 {
     draft.members[0][2] = 0;

@@ -230,7 +230,9 @@ static bool advance_preparing(struct core *core, const struct cutover *c, const 
         cancel(core, c, r->silent, "it does not answer", effects);
     else if (r->elsewhere != NULL)
         cancel(core, c, r->elsewhere,
-               "it has an address of the service, but is not its active node", effects);
+               "it has an address of the service, but is not its active node; if it has just "
+               "moved, try again in 15 seconds",
+               effects);
     else if (is_vacant && !c->is_return && (r->running == NULL || c->is_declared))
         finish(core, c->group, CUTOVER_NONE, "no member has an address to adopt", effects);
     else if (is_vacant || r->lacking != NULL)

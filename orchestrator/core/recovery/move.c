@@ -158,7 +158,8 @@ static void begin_stop(struct core *core, int32_t service, struct effects *effec
     move_compare_reset(core, service);
     if (is_stopped && s->from != NONE && service_has_stop(s))
         unconfirmed_stop_note(core, s->from);
-    if (s->from == NONE || !service_has_stop(s) || is_stopped) {
+    bool has_booted = s->cause == RULE_PROBE_FIRST && s->target == s->from;
+    if (s->from == NONE || !service_has_stop(s) || is_stopped || has_booted) {
         stop_done(core, service, effects);
         return;
     }

@@ -81,7 +81,7 @@ void move_report_decision(const struct core *core, const struct service *s, cons
     if (target == s->from)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
                     "%s%s: %s (rule %d, %s)", would,
-                    replication_is_read_only(core, service)
+                    replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
                         ? "promote it again"
                         : "start it again, because no other member is fit",
                     why, cause, rule_name(cause));

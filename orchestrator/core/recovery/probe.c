@@ -58,11 +58,23 @@ static void note_change(struct core *core, int32_t member)
         stale_tied(core);
 }
 
+/* An observed service fails where Ephor would have moved it, because it has really stayed here. */
+static void renew_finding(struct core *core, int32_t member)
+{
+    if (member == NONE || probe_of(core, member)->instance != INSTANCE_FOUND)
+        return;
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (s->is_observed && s->active != NONE && s->active != member &&
+        core_member(core, s->active)->verdict == STATE_CRITICAL)
+        change(core, member)->is_new = true;
+}
+
 static void set_instance(struct core *core, int32_t member, enum instance_state instance,
                          struct effects *effects)
 {
     struct member_probe *p = change(core, member);
-    const struct service *s = core_service(core, core_member(core, member)->service);
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
     char name[ID_SIZE];
     if (p->instance == instance)
         return;
@@ -75,6 +87,8 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
                                          : "is promoted, although Ephor has not promoted it");
     p->instance = (uint8_t)instance;
     p->is_new = instance == INSTANCE_FOUND;
+    if (p->is_new)
+        renew_finding(core, dependency_member_on(core, dependency_head(core, m->service), m->node));
     note_change(core, member);
 }
 
@@ -103,7 +117,7 @@ static enum instance_state judge_by_address(const struct core *core, int32_t mem
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct member_probe *p = probe_of(core, member);
-    if (p->instance == INSTANCE_MANAGED || p->instance == INSTANCE_ABSENT)
+    if ((p->instance == INSTANCE_MANAGED || p->instance == INSTANCE_ABSENT) && !s->is_observed)
         return p->was_down && signs == SIGNS_PASS ? INSTANCE_POSSIBLE
                                                   : (enum instance_state)p->instance;
     return p->has_address && (s->active == NONE || s->is_observed) ? INSTANCE_FOUND
@@ -188,6 +202,7 @@ void probe_outcome(struct core *core, const struct fact *f, struct effects *effe
     else if (probe_of(core, member)->instance == INSTANCE_UNPROBED ||
              probe_of(core, member)->instance == INSTANCE_FOUND)
         set_instance(core, member, INSTANCE_POSSIBLE, effects);
+    renew_finding(core, member);
     end_probe(core, member, "", effects);
 }
 
@@ -197,7 +212,8 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     const struct service *s = core_service(core, m->service);
     struct member_probe *p = change(core, member);
     bool is_managed = s->active == member && !s->is_observed;
-    if (is_managed && (p->instance != INSTANCE_ABSENT || p->monitor == MONITOR_NONE))
+    if (is_managed && (p->instance != INSTANCE_ABSENT ||
+                       (p->monitor == MONITOR_NONE && s->phase != PHASE_STEADY)))
         set_instance(core, member, INSTANCE_MANAGED, effects);
     p->was_down &= !is_managed;
     if (is_managed || m->step == STEP_STOPPING || core_node(core, m->node)->reach != REACH_UP) {
@@ -320,13 +336,38 @@ static void forget_member(struct core *core, int32_t member)
     change(core, member)->has_address = change(core, member)->is_new = has_address;
 }
 
+/* No monitor would report that this member has returned as a standby. */
+static bool is_unwatched_master(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (s->active != member || !s->can_promote)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (probe_of(core, i)->monitor == MONITOR_NONE)
+            return true;
+    return false;
+}
+
+bool probe_has_lost_role(const struct core *core, int32_t member)
+{
+    return probe_of(core, member)->instance == INSTANCE_ABSENT &&
+           probe_of(core, member)->monitor == MONITOR_NONE &&
+           probe_applies(core, core_member(core, member)->service) &&
+           is_unwatched_master(core, member);
+}
+
 void probe_note_boot(struct core *core, int32_t node)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
         if (!has_roles(core, core_service(core, core_member(core, i)->service)))
             continue;
+        bool loses_role = is_unwatched_master(core, i);
         forget_member(core, i);
+        if (loses_role) {
+            change(core, i)->instance = INSTANCE_ABSENT;
+            change(core, i)->monitor = MONITOR_NONE;
+        }
         note_change(core, i);
     }
 }
@@ -335,7 +376,8 @@ void probe_forget(struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        forget_member(core, i);
+        if (!probe_has_lost_role(core, i))
+            forget_member(core, i);
 }
 
 void probe_assume_managed(struct core *core)

@@ -44,6 +44,9 @@ void probe_note_address(struct core *core, int32_t member, bool has_address);
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f);
 void probe_note_boot(struct core *core, int32_t node);
 
+/* Has this active member booted since its promotion? */
+bool probe_has_lost_role(const struct core *core, int32_t member);
+
 /* All members are probed again before anything is started. */
 void probe_forget(struct core *core, int32_t service);
 

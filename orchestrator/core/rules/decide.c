@@ -7,6 +7,7 @@
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/promotion.h"
@@ -167,7 +168,10 @@ static void decide_failback(const struct core *core, int32_t service, struct rul
         (address_check_holds(core, s, trace, d) || probation_holds(core, s, trace, d)))
         return;
     if (more->better == NONE) {
-        rule_decide(d, trace, RULE_HEALTHY, "%s is %s", core_node_of(core, s->active)->name,
+        rule_decide(d, trace, RULE_HEALTHY,
+                    s->is_observed && s->vips != NONE ? "%s is %s; Ephor only observes it"
+                                                      : N_("%s is %s"),
+                    core_node_of(core, s->active)->name,
                     _(state_name(core_member(core, s->active)->verdict)));
         return;
     }
@@ -361,6 +365,17 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
     return false;
 }
 
+static bool decide_promote_again(const struct core *core, int32_t service, struct rule_trace *trace,
+                                 struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (!probe_has_lost_role(core, s->active) || core_node_of(core, s->active)->reach != REACH_UP)
+        return false;
+    if (decide_is_allowed(core, service, trace, d) && has_turn(core, s, s->active, trace, d))
+        decide_move(core, trace, d, RULE_PROBE_FIRST, s->active, _("its node has restarted"));
+    return true;
+}
+
 /* Nothing is under way, and it has an active member. */
 static void decide_active(const struct core *core, int32_t service, struct rule_trace *trace,
                           struct decision *d)
@@ -398,7 +413,8 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
                 decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);
             return;
         }
-        if (!decide_for_followers(core, service, trace, d) &&
+        if (!decide_promote_again(core, service, trace, d) &&
+            !decide_for_followers(core, service, trace, d) &&
             !decide_part(core, service, trace, d) &&
             !decide_denied(core, service, service, trace, d) &&
             !decide_better(core, service, trace, d) && !decide_return(core, service, trace, d))

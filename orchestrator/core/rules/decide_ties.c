@@ -6,20 +6,22 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/restart_order.h"
 
 /* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
-static bool is_going(const struct service *other)
+static bool is_going(const struct core *core, const struct service *other)
 {
-    bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE;
+    bool is_gone = !other->is_spread && other->phase == PHASE_STEADY && other->active == NONE &&
+                   (other->from != NONE || !instances_may_exist(core, other));
     return (is_gone || other->phase == PHASE_CLEARING) && !restart_order_is_suspended(other);
 }
 
 static bool has_to_stop(const struct core *core, int32_t service)
 {
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (is_going(core_service(core, i)))
+        if (is_going(core, core_service(core, i)))
             return true;
     return restart_order_find_waiting(core, service) != NONE;
 }
@@ -67,7 +69,7 @@ bool decide_order(const struct core *core, int32_t service, struct rule_trace *t
                                                 : _("does not work yet"));
             return true;
         }
-        if (s->active == NONE || !is_going(other))
+        if (s->active == NONE || !is_going(core, other))
             continue;
         if (!is_moved && !decide_is_automatic(core, service, trace, d))
             return true;

@@ -49,6 +49,14 @@ static bool is_being_probed(const struct core *core, int32_t member)
            !core_node_of(core, member)->is_seen_only;
 }
 
+bool instances_may_exist(const struct core *core, const struct service *s)
+{
+    FOR_EACH_MEMBER (s, i)
+        if (instance_of(core, i) == INSTANCE_FOUND || instance_of(core, i) == INSTANCE_UNPROBED)
+            return true;
+    return false;
+}
+
 /* The report of the node is outdated once Ephor holds the addresses. */
 static bool has_address(const struct core *core, int32_t member)
 {
@@ -372,13 +380,10 @@ bool instances_restart_activates(const struct core *core, int32_t member)
 }
 
 bool instances_refuse_move(struct core *core, int32_t target, const struct fact *f,
-                           char reply[LINE_SIZE], struct effects *effects)
+                           bool is_declared, char reply[LINE_SIZE], struct effects *effects)
 {
     const struct service *s = service_of(core, target);
     struct decision d;
-    /* A person who was asked about the active member has said nothing about the others. */
-    bool is_declared = f->request.is_stopped &&
-                       decide_skippable_stop(core, core_member(core, target)->service) == NULL;
     if ((s->active == NONE && f->request.node[0] == '\0' && needs_choice(core, s, NULL, &d)) ||
         (!is_declared && instances_find_rival(core, target, NULL, &d) == RIVAL_LASTING)) {
         text_copy(reply, LINE_SIZE, d.text);

@@ -4,6 +4,9 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
+/* May a service without an active member be running? */
+bool instances_may_exist(const struct core *core, const struct service *s);
+
 /* Returns how much speaks for this member being where the service already is. */
 int instances_rank(const struct core *core, int32_t member);
 
@@ -37,7 +40,7 @@ bool instances_prepare_stop(struct core *core, int32_t member);
 
 /* Returns true, with the reason, if the requested move could start a second instance. */
 bool instances_refuse_move(struct core *core, int32_t target, const struct fact *request,
-                           char reply[LINE_SIZE], struct effects *effects);
+                           bool is_declared, char reply[LINE_SIZE], struct effects *effects);
 
 /* Returns STATE_OK unless a standby may be active, and Ephor cannot change that. */
 enum state instances_problem(const struct core *core, int32_t service, char text[LINE_SIZE]);

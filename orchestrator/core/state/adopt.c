@@ -233,6 +233,10 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     if (to->cause != RULE_ADDRESS_CHECK) /* Its problem outlasts the move. */
         to->cause = blank.cause;
     to->target = blank.target;
+    if (is_other && fresh->rules >= RULES_PROBE) { /* Its moves were only reported. */
+        to->from = NONE;
+        to->is_stop_failed = false;
+    }
 }
 
 static void carry_replication(struct core *fresh, struct replication *to, const struct core *old,

@@ -1,6 +1,7 @@
 #include "orchestrator/ctl/failures/start_state.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/probation.h"
@@ -199,6 +200,19 @@ static void settle(struct simulation *simulation)
     run_until_quiet(simulation, core->at_ms + QUIET_MS);
 }
 
+/* A policy without mode = "observe" is the last step of an adoption, and is judged by its result.
+ */
+static void end_adoptions(struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct cutover *c = cutover_of(core, core_service(core, i));
+        if (c->stage == CUTOVER_NONE || c->stage == CUTOVER_RETURNED)
+            continue;
+        if (!c->is_return && !c->is_configured_observed)
+            cutover_enter(core, c->group, CUTOVER_NONE);
+    }
+}
+
 int start_state_make(struct machine *machine, const ProtobufCBinaryData *policy, struct errbuf *e)
 {
     bool is_running = machine->core != NULL;
@@ -210,6 +224,8 @@ int start_state_make(struct machine *machine, const ProtobufCBinaryData *policy,
         struct simulation simulation = simulation_of(machine->core, scratch);
         if (!is_running)
             seat_controllers(&simulation);
+        if (policy != NULL)
+            end_adoptions(machine->core);
         reach_new_nodes(&simulation);
         answer_new_checks(&simulation);
         settle(&simulation);
