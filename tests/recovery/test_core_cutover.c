@@ -110,6 +110,23 @@ TEST(the_lease_lasts_until_the_pin_and_the_block_until_its_end)
     assert_tasks(TASK_NONE, TASK_NONE);
 }
 
+static void add_promotion(struct core *core)
+{
+    core_service(core, 0)->can_promote = true;
+}
+
+TEST(a_service_that_the_other_program_has_left_is_promoted)
+{
+    hand_back();
+    draft.adjust = add_promotion;
+    ck_assert(bench_adopt(&b, &draft));
+    bench_ask(&b, VERB_ADOPT, "web", "");
+    report("done", "done");
+    bench_done(&b, ORDER_PROBE, "n1");
+    bench_done(&b, ORDER_PROBE, "n2");
+    ck_assert_uint_ne(bench_order(&b, ORDER_PROMOTE, "n1"), 0);
+}
+
 TEST(a_returned_service_stays_observed_under_a_new_policy)
 {
     hand_back();

@@ -351,6 +351,26 @@ TEST(an_observed_group_returns_to_where_it_runs)
     ck_assert_int_eq(core_service(b.core, 1)->active, 3);
 }
 
+TEST(moves_that_were_only_reported_cost_no_budget)
+{
+    draft.run = RUN_EVERYWHERE;
+    draft.can_restart = false;
+    draft.adjust = observed;
+    arrive("PPP", NULL);
+    for (int round = 0; round < 3; round++) {
+        if (round == 2) {
+            draft.adjust = NULL;
+            ck_assert(bench_adopt(&b, &draft));
+            bench_done(&b, ORDER_HOLD, "n1");
+        }
+        int32_t failed = web()->active;
+        bench_wait(&b, 30000);
+        bench_say(&b, 1, (uint32_t)failed, STATE_CRITICAL);
+        ck_assert_int_ne(web()->target, failed);
+        bench_say(&b, 1, (uint32_t)failed, STATE_OK);
+    }
+}
+
 TEST(a_new_member_is_probed)
 {
     draft.members[0][2] = 0;

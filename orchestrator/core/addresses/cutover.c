@@ -6,6 +6,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -205,8 +206,20 @@ static void finish(struct core *core, uint64_t group, enum cutover_stage stage, 
         journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "%s", text);
         /* The other program may have started or promoted a standby meanwhile. */
         probe_forget(core, (int32_t)(s - core_service(core, 0)));
+        move_limits_forget(core, s);
     }
     cutover_enter(core, group, stage);
+}
+
+/* The other program has stopped or demoted the services, so they are placed like new ones. */
+static void finish_vacant(struct core *core, uint64_t group, struct effects *effects)
+{
+    FOR_EACH_IN_GROUP (core, group, s) {
+        s->active = s->from = s->target = NONE;
+        s->is_stop_failed = false;
+    }
+    core_mark_all_stale(core);
+    finish(core, group, CUTOVER_NONE, "no member has an address to adopt", effects);
 }
 
 /* This is only possible before the pin. */
@@ -234,7 +247,7 @@ static bool advance_preparing(struct core *core, const struct cutover *c, const 
                "moved, try again in 15 seconds",
                effects);
     else if (is_vacant && !c->is_return && (r->running == NULL || c->is_declared))
-        finish(core, c->group, CUTOVER_NONE, "no member has an address to adopt", effects);
+        finish_vacant(core, c->group, effects);
     else if (is_vacant || r->lacking != NULL)
         cancel(core, c, r->lacking != NULL ? r->lacking : "its address", "no member has it",
                effects);

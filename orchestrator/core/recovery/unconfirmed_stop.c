@@ -67,9 +67,7 @@ void unconfirmed_stop_forget(struct core *core, int32_t member)
 /* What an open move begins and ends is for that to stop. */
 static bool may_run(const struct core *core, const struct service *s, int32_t member)
 {
-    bool is_moving =
-        s->phase != PHASE_STEADY &&
-        (member == s->target || (member == s->from && !probe_is_positive(core, member)));
+    bool is_moving = s->phase != PHASE_STEADY && (member == s->from || member == s->target);
     return core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0 &&
            service_has_stop(s) && !s->is_spread && !s->is_observed && member != s->active &&
            !is_moving;

@@ -92,6 +92,23 @@ void move_limits_spend(struct core *core, int32_t service)
         better_member_note_left(core, s->from);
     if (cause == RULE_ADDRESS_CHECK)
         address_check_note_move(core, service);
-    if (is_failure && s->target != s->from)
+    if (is_failure && s->target != s->from && (!s->is_observed || core->rules < RULES_HEALTH))
         common_cause_note_left(core, core_member(core, s->from)->node);
+}
+
+void move_limits_forget(struct core *core, struct service *s)
+{
+    if (s->has_more) {
+        struct service_more *more = core_change_service(core, s);
+        more->moves = more->site.moves = (struct budget){0};
+        more->moved_ms = 0;
+    }
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (!core_member(core, i)->has_more)
+            continue;
+        struct member_more *more = core_change_member(core, core_member(core, i));
+        more->restarts = more->falls = (struct budget){0};
+        more->tries = more->left_doublings = 0;
+        more->left_until_ms = 0;
+    }
 }

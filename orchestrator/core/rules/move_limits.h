@@ -21,4 +21,7 @@ static inline bool move_limits_is_trial(enum rule cause)
 /* Records the move that the service has just begun, for all rules that limit further ones. */
 void move_limits_spend(struct core *core, int32_t service);
 
+/* The moves and restarts that were only reported in mode observe must not delay real ones. */
+void move_limits_forget(struct core *core, struct service *s);
+
 #endif

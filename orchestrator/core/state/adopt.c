@@ -13,6 +13,7 @@
 #include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
@@ -236,6 +237,7 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     if (is_other && fresh->rules >= RULES_PROBE) { /* Its moves were only reported. */
         to->from = NONE;
         to->is_stop_failed = false;
+        move_limits_forget(fresh, to);
     }
 }
 

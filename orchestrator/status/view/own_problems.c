@@ -251,11 +251,19 @@ static void find_cutovers(struct view *view)
         const struct service *s = core_service(view->core, i);
         char object[ID_SIZE];
         struct decision d;
-        if (!cutover_decides(view->core, i, NULL, &d) || dependency_head(view->core, i) != i)
+        bool is_abandoned =
+            s->verdict == STATE_CRITICAL && cutover_of(view->core, s)->stage == CUTOVER_RETURNED;
+        if (!is_abandoned &&
+            (!cutover_decides(view->core, i, NULL, &d) || dependency_head(view->core, i) != i))
             continue;
         text_format(object, sizeof(object), "cut-over of %s", service_name(s));
-        view_add_note(view, s->verdict == STATE_CRITICAL ? STATE_CRITICAL : STATE_WARNING, object,
-                      "no failover until it ends: %s", d.text);
+        if (is_abandoned)
+            view_add_note(view, STATE_WARNING, object,
+                          "it was handed back, and is only observed until 'ephorctl adopt %s'",
+                          service_name(s));
+        else
+            view_add_note(view, s->verdict == STATE_CRITICAL ? STATE_CRITICAL : STATE_WARNING,
+                          object, "no failover until it ends: %s", d.text);
     }
 }
 
