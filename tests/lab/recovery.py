@@ -256,8 +256,9 @@ def a_slow_stop_is_waited_for_and_a_hung_one_is_not_trusted(lab):
         with open(lab.path(f"n{n}", "pause"), "w", encoding="utf-8") as f:
             f.write(str(seconds))
     pause(1, 1.5)
-    pause(2, 30)
+    pause(2, 0)
     start_once(lab)
+    pause(2, 30)
     lab.ctl("failover", "web", "--yes")
     wait_for("web is steady on n2", lambda: lab.is_settled("n2"), 20)
     claim(not runs(lab, 1), "it runs on both")

@@ -1,5 +1,4 @@
 /* Every kind of problem escalates, unless its link is confirmed or its key gets a downtime. */
-#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "tests/problems/on_call.h"
 
@@ -330,7 +329,6 @@ TEST(an_acknowledgement_of_a_release_still_counts, .rows = COUNT_OF(released))
     restore_from_snapshot();
     ck_assert_int_eq(play.feed.machine.notifications.silences[0].since_at_ms, 0);
     played_core()->rules = RULES_HEALTH;
-    probe_assume_managed(played_core());
     released[_i].provoke();
     pass_seconds(2 * ESCALATION_S);
     ck_assert_msg(boss.problems == 0, "%s", boss.title);

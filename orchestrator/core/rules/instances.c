@@ -417,8 +417,8 @@ enum state instances_problem(const struct core *core, int32_t service, char text
     FOR_EACH_MEMBER (s, i) {
         bool is_found =
             instance_of(core, i) == INSTANCE_FOUND && core_node_of(core, i)->reach == REACH_UP;
-        if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING ||
-            (is_found ? s->is_observed : s->fencing == FENCING_NONE))
+        if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING || s->is_observed ||
+            (!is_found && s->fencing == FENCING_NONE))
             continue;
         state = is_found && s->fencing != FENCING_NONE ? STATE_CRITICAL : STATE_WARNING;
         describe_rival(core, i, text);

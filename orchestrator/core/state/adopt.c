@@ -234,7 +234,8 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     if (to->cause != RULE_ADDRESS_CHECK) /* Its problem outlasts the move. */
         to->cause = blank.cause;
     to->target = blank.target;
-    if (is_other && fresh->rules >= RULES_PROBE) { /* Its moves were only reported. */
+    if (is_other && from->is_observed &&
+        fresh->rules >= RULES_PROBE) { /* Its moves were only reported. */
         to->from = NONE;
         to->is_stop_failed = false;
         move_limits_forget(fresh, to);
