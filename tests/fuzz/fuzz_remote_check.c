@@ -4,6 +4,7 @@
 #include "checks/agent.h"
 #include "checks/figure.h"
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/agent_scores.h"
 #include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
@@ -97,6 +98,17 @@ Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member)
 void agent_role_note(struct actor *actor, size_t member, int status)
 {
     (void)actor, (void)member, (void)status;
+}
+
+bool agent_scores_prepare(struct actor_node *node, size_t member)
+{
+    (void)node, (void)member;
+    return true;
+}
+
+void agent_scores_read(struct actor_node *node, size_t member, const char *text)
+{
+    (void)node, (void)member, (void)text;
 }
 
 void fence_devices_run(struct actor *actor)
