@@ -72,7 +72,8 @@ def list_parts(build: str) -> Parts:
                           for name in ("haproxy", "prometheus", "traefik")],
             "icinga": [script(build, f"icinga_{name}", seconds, "ctl/test_icinga.py", name)
                        for name, seconds in (("same_states", 45), ("agent", 20))],
-            "nagios": [script(build, f"nagios_{name}", 40, f"nagios/test_{name}.py") for name in ("commands", "tools")],
+            "nagios": [script(build, "nagios_commands", 40, "nagios/test_commands.py"),
+                       script(build, "nagios_tools", 40, "nagios/test_tools.py")],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],
             "logins": [script(build, "logins_in_a_browser", 40, "browser/pages.sh", "logins")],
             "week": [Job("week_of_random_errors",
