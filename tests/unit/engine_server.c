@@ -10,7 +10,8 @@
 pid_t server_start(const char *log, const char *const argv[])
 {
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0)
         return pid;
     int fd = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);

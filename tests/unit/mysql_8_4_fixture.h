@@ -294,7 +294,8 @@ static inline pid_t mysql_start(const struct mysql_server *server, const struct 
 {
     int listener = listen_anywhere(port);
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0) {
         close(listener);
         return pid;

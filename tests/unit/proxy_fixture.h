@@ -65,7 +65,8 @@ static inline pid_t proxy_start(uint16_t *port, uint16_t server_port, enum pace 
     const int on = 1;
     int listener = listen_anywhere(port), client;
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0) {
         close(listener);
         return pid;

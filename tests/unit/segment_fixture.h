@@ -30,7 +30,8 @@ static inline void run_in(pid_t where, const char *fmt, ...)
             "\nwhile ip -6 addr show scope global tentative | grep -q inet6; do sleep 0.01; done");
     snprintf(target, sizeof(target), "%d", (int)(where == 0 ? getpid() : where));
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid == 0) {
         execlp("nsenter", "nsenter", "-n", "-t", target, "sh", "-ec", command, (char *)NULL);
         _exit(127);
@@ -61,7 +62,8 @@ static inline pid_t machine_new(int n)
     char byte;
     ck_assert_int_eq(pipe2(ready, O_CLOEXEC), 0);
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
         if (unshare(CLONE_NEWNET) == 0 && write(ready[1], "", 1) == 1)

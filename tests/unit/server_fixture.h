@@ -39,7 +39,8 @@ static inline int server_need_postgres(void)
 static inline pid_t server_start(const char *const *argv, const char *log_path)
 {
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0)
         return pid;
     int fd = open(log_path, O_WRONLY | O_CREAT | O_APPEND, 0600);
@@ -114,7 +115,8 @@ static inline pid_t server_say(uint16_t *port, const char *wait, const char *say
 {
     int listener = listen_anywhere(port);
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0) {
         close(listener);
         return pid;
@@ -144,7 +146,8 @@ static inline pid_t server_answer_each(uint16_t *port, const char *const *answer
 {
     int listener = listen_anywhere(port);
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid > 0) {
         close(listener);
         return pid;

@@ -138,7 +138,8 @@ static uint16_t start_server(const char *type)
     uint16_t port;
     int listener = listen_anywhere(&port);
     server = fork();
-    ck_assert_int_ge(server, 0);
+    if (server < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (server == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         serve(listener, type);

@@ -690,7 +690,9 @@ TEST(keeps_what_it_acknowledged_through_kill)
         size_t stop_at = count + 1 + (size_t)((round * 97) % EACH);
         ck_assert_int_eq(pipe(fds), 0);
         pid_t pid = fork();
-        ck_assert_int_ge(pid, 0);
+        if (pid <
+            0) /* An assertion that passes would make both processes write to the same file. */
+            ck_abort_msg("fork failed");
         if (pid == 0) {
             close(fds[0]);
             pipe_fd = fds[1];

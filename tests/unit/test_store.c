@@ -223,7 +223,8 @@ TEST(refuses_a_directory_that_is_not_there)
 static void expect_denied_as_nobody(const char *part)
 {
     pid_t pid = fork();
-    ck_assert_int_ge(pid, 0);
+    if (pid < 0) /* An assertion that passes would make both processes write to the same file. */
+        ck_abort_msg("fork failed");
     if (pid == 0) {
         struct store *store = NULL;
         if (geteuid() == 0 && setresuid(65534, 65534, 65534) != 0)
