@@ -225,6 +225,19 @@ static void write_memory(struct whole_node *node)
     memory->epoch[0] = '\0';
 }
 
+/* A holder that has missed a deletion goes on extending the lease, which lasts while its guard
+ * stays open without a gap. */
+static void follow_deleted_leases(struct whole_node *node)
+{
+    for (int32_t v = 0; v < node->whole->profile.vips; v++) {
+        const struct kernel_address *a = &node->kernel.addresses[v + 1];
+        int64_t open_ms = a->is_shared ? node->kernel.token_ms : a->alive_ms;
+        int64_t *until_ms = &node->addresses[v].deleted_ms;
+        if (node->kernel.now_ms < *until_ms && open_ms > *until_ms)
+            *until_ms = open_ms;
+    }
+}
+
 static void take_lock(struct whole_holder *h)
 {
     h->node->locker = h;
@@ -293,6 +306,7 @@ static void perform(struct whole_holder *h)
     else if (h->need == NEED_ADDRESS_CHANGES)
         node->kernel.late_ms = sim_between(random_of(h), 0, KERNEL_LATE_MS);
     kernel_perform(&node->kernel, &h->holder, h->need, fails(h));
+    follow_deleted_leases(node);
 }
 
 /* ---- the loop */
