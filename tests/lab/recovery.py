@@ -573,10 +573,14 @@ SLOWLY = (RESTART, f'run = "active"; start = {PAUSE % "start"}; stop = {PAUSE % 
           'start = [ "/bin/true" ]; stop = [ "/bin/sleep", "0.6" ]; requires = [ "web" ];')
 
 
-@scenario(tier="slow", settings=HASTY, edits=(SLOWLY,), controllers=3, seconds=90)
+@scenario(tier="slow", settings=HASTY, edits=(SLOWLY,), controllers=3, settle=False, seconds=90)
 def a_move_outlives_its_leader_at_each_step(lab):
     """Whoever leads next goes on where it stands; nothing is done twice, and never on both nodes."""
     cluster = lab.cluster
+    lab.lab("stop-service", 2)
+    cluster.form()
+    cluster.service_is("n1")
+    cluster.all_show_service_on("n1")
     for step in STEPS:
         leader, on = cluster.leader(), int(wait_for("somebody has it", cluster.held_by, 30)[1])
         wait_for("what requires it is there", lambda c=leader: c.json("status")["services"][1]["phase"] == "steady" and

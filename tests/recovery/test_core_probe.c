@@ -285,6 +285,15 @@ TEST(an_observed_service_without_results_is_not_down)
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 
+TEST(a_check_does_not_replace_the_start_of_a_dependent_service)
+{
+    draft.services = 2;
+    memcpy(draft.members[1], draft.members[0], sizeof(draft.members[0]));
+    draft.adjust = with_group;
+    arrive("sAssPs", NULL);
+    ck_assert_str_eq(commands(), "start db n2");
+}
+
 TEST(a_master_is_promoted_again_after_its_boot, .rows = 2)
 {
     draft.adjust = with_roles;

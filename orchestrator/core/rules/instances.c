@@ -118,13 +118,16 @@ static struct ranking rank_members(const struct core *core, const struct service
     return r;
 }
 
-/* A check that passes on every member may not depend on the service at all. */
+/* A check that passes on every member may not depend on the service at all, and that of a
+ * dependent service may pass as soon as the other one runs. */
 static bool is_certain(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
     if (probe_of(core, member)->monitor != MONITOR_NONE ||
         (instances_rank(core, member) & RANK_ADDRESS) != 0)
         return true;
+    if (core_service_more(core, s)->ties[0].kind != DEPENDENCY_NONE && !s->is_observed)
+        return false;
     FOR_EACH_MEMBER (s, i)
         if (probe_read_checks(core, i) == SIGNS_FAIL)
             return true;
