@@ -12,7 +12,7 @@ import re
 import time
 import urllib.parse
 
-from lab import LocalConnection, claim, wait_for
+from lab import Failed, LocalConnection, claim, wait_for
 from machines import Machine
 
 STEPS = {}
@@ -291,7 +291,15 @@ def recheck(op):
 
 @step(2)
 def acknowledgement(op):
-    op.ctl("ack", "--all", "--state", "warning", "--reason", "it is renewed on Monday", user="oncall")
+    def acknowledge():
+        try:
+            op.ctl("ack", "--all", "--state", "warning", "--reason", "it is renewed on Monday", user="oncall")
+        except Failed as failure:  # The warnings of a machine that has just rebooted count as handled.
+            if "no new problem matches" not in str(failure):
+                raise
+            return False
+        return True
+    wait_for("there is a warning to acknowledge", acknowledge, 60, 2)
     yield Fault(is_problem=False)
     op.ctl("ack", "--all", "--off", user="oncall")
 
