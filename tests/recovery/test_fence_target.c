@@ -1,4 +1,4 @@
-/* What a fence agent is told about the node n2, and when its device is refused. */
+/* What a fence agent receives about the node n2, and when its device is refused. */
 #include "orchestrator/base/fence_target.h"
 #include "tests/harness/harness.h"
 
