@@ -33,7 +33,8 @@ static bool is_command(const struct pending_order *pending)
     return pending->kind == EPHOR__ORDER_KIND__RESTART ||
            pending->kind == EPHOR__ORDER_KIND__START || pending->kind == EPHOR__ORDER_KIND__STOP ||
            pending->kind == EPHOR__ORDER_KIND__PROMOTE ||
-           pending->kind == EPHOR__ORDER_KIND__DEMOTE || pending->kind == EPHOR__ORDER_KIND__REJOIN;
+           pending->kind == EPHOR__ORDER_KIND__DEMOTE ||
+           pending->kind == EPHOR__ORDER_KIND__REJOIN || pending->kind == EPHOR__ORDER_KIND__DETACH;
 }
 
 static bool may_begin(const struct pending_order *pending)
@@ -156,7 +157,9 @@ static void read_exit(struct pending_order *pending, const char *text)
         text_copy(pending->output, sizeof(pending->output), OCF_OLD_GATE);
     }
     if (is_done(pending, status)) {
-        end_command(pending, EPHOR__RESULT__RESULT_DONE, "");
+        bool has_discarded = pending->kind == EPHOR__ORDER_KIND__REJOIN &&
+                             text_starts_with(pending->output, "discarded ");
+        end_command(pending, EPHOR__RESULT__RESULT_DONE, has_discarded ? pending->output : "");
         return;
     }
     const char *meaning = meaning_of(pending, status);

@@ -76,6 +76,7 @@ static uint64_t digest_roles(const struct position_reader *reader)
                                   written_of(s)->text[0] != '\0',
                                   branches,
                                   p->refuses_writes,
+                                  position_boots_as_standby(s->answer.text),
                                   p->has_confirming ? p->confirming : UINT64_MAX,
                                   s->earlier.is_known && position_missing(p, &s->earlier) > 0};
         digest = XXH3_64bits_withSeed(words, sizeof(words), digest);
@@ -199,14 +200,15 @@ static bool copy_line(char *to, size_t size, const char *text)
 static void add_second_line(char text[POSITION_TEXT_SIZE], const char *output)
 {
     struct position p;
-    char confirming[20] = "", line[64];
+    char confirming[20] = "", line[80];
+    const char *boots = position_boots_as_standby(output) ? "boots=standby " : "";
     size_t used = strlen(text);
     if (position_parse(output, &p) != NULL ||
-        (!p.has_confirming && !p.refuses_writes && p.unapplied == 0))
+        (!p.has_confirming && !p.refuses_writes && p.unapplied == 0 && boots[0] == '\0'))
         return;
     if (p.has_confirming)
         text_format(confirming, sizeof(confirming), "confirming=%u ", p.confirming);
-    text_format(line, sizeof(line), "\n%s%sunapplied=%llu", confirming,
+    text_format(line, sizeof(line), "\n%s%s%sunapplied=%llu", confirming, boots,
                 p.refuses_writes ? "writable=0 " : "", (unsigned long long)p.unapplied);
     if (used + strlen(line) < POSITION_TEXT_SIZE)
         text_copy(text + used, POSITION_TEXT_SIZE - used, line);

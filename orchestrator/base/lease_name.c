@@ -9,6 +9,19 @@ bool lease_is_marker(const char *interface)
     return strcmp(interface, INTERFACE_NONE) == 0;
 }
 
+bool lease_is_role(const char *address)
+{
+    return text_starts_with(address, ROLE_PREFIX);
+}
+
+bool lease_is_watchdog(const char *path)
+{
+    int64_t number;
+    return text_starts_with(path, "/dev/watchdog") &&
+           (strcmp(path, "/dev/watchdog") == 0 ||
+            text_parse_int(path + strlen("/dev/watchdog"), 0, UINT8_MAX, &number));
+}
+
 /* ONE-HOLDER: all versions must derive the same marker, so this hash (FNV-1a) must not change. */
 struct lease_name lease_name_of(const char *address, const char *interface)
 {
@@ -18,11 +31,11 @@ struct lease_name lease_name_of(const char *address, const char *interface)
         text_copy(name.interface, sizeof(name.interface), interface);
         return name;
     }
-    uint32_t hash = 2166136261U;
+    uint32_t hash = 2166136261U, first = lease_is_role(address) ? 64 : 128;
     for (; *address != '\0'; address++)
         hash = (hash ^ (unsigned char)*address) * 16777619U;
-    hash %= (1U << 23) - 1; /* The last address is the broadcast address of lo. */
-    text_format(name.address, sizeof(name.address), "127.%u.%u.%u", 128 + (hash >> 16),
+    hash %= (first << 16) - 1; /* The last address is the broadcast address of lo. */
+    text_format(name.address, sizeof(name.address), "127.%u.%u.%u", first + (hash >> 16),
                 (hash >> 8) & 255, hash & 255);
     return name;
 }

@@ -2,13 +2,16 @@
  *
  * No node configures a VIP with the interface "none", such as an Elastic IP or a DNS name. Its
  * holder has a marker instead: an address on lo, in 127.128.0.0/9, which never leaves the node. The
- * marker has an ordinary lease, so that expiry, promises and gates need no second mechanism. */
+ * marker has an ordinary lease, so that expiry, promises and gates need no second mechanism.
+ *
+ * The leased role of a service is such a VIP, too. Its marker is in 127.64.0.0/10. */
 #ifndef BASE_LEASE_NAME_H
 #define BASE_LEASE_NAME_H
 
 #include <stdbool.h>
 
 #define INTERFACE_NONE "none"
+#define ROLE_PREFIX "role/" /* The name of the service follows. */
 
 struct lease_name {
     char address[48]; /* These are the sizes of core/limits.h. */
@@ -16,6 +19,8 @@ struct lease_name {
 };
 
 bool lease_is_marker(const char *interface);
+bool lease_is_role(const char *address);
+bool lease_is_watchdog(const char *path);
 struct lease_name lease_name_of(const char *address, const char *interface);
 
 #endif

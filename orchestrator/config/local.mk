@@ -29,6 +29,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/groups/discovery.c orchestrator/config/groups/discovery.h \
 	orchestrator/config/groups/sites.c orchestrator/config/groups/sites.h \
 	orchestrator/config/groups/replication.c \
+	orchestrator/config/groups/role_lease.c orchestrator/config/groups/role_lease.h \
 	orchestrator/config/groups/vip_ports.c orchestrator/config/groups/vip_ports.h \
 	orchestrator/config/rules/capacity.c \
 	orchestrator/config/rules/lookup.c \

@@ -70,7 +70,7 @@ enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 1
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
 enum { RULES_HEALTH = 17, RULES_ALONE = 17 };
-enum { RULES_SCORES = 17 };
+enum { RULES_SCORES = 17, RULES_ISOLATION = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */
     int32_t node;  /* NONE ends the list. */

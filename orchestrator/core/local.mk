@@ -29,6 +29,10 @@ libcore_a_SOURCES = \
 	orchestrator/core/recovery/recovery.c orchestrator/core/recovery/recovery.h \
 	orchestrator/core/recovery/restart.c orchestrator/core/recovery/restart.h \
 	orchestrator/core/recovery/spread.c orchestrator/core/recovery/spread.h \
+	orchestrator/core/recovery/isolation.c orchestrator/core/recovery/isolation.h \
+	orchestrator/core/recovery/move_place.c orchestrator/core/recovery/move_place.h \
+	orchestrator/core/recovery/role_lease.c orchestrator/core/recovery/role_lease.h \
+	orchestrator/core/replication/detach.c orchestrator/core/replication/detach.h \
 	orchestrator/core/recovery/probe.c orchestrator/core/recovery/probe.h \
 	orchestrator/core/rules/instances.c orchestrator/core/rules/instances.h \
 	orchestrator/core/verdicts/service_state.c orchestrator/core/verdicts/service_state.h \

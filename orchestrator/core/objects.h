@@ -358,6 +358,7 @@ struct service_more {
         struct tie ties[DEPENDENCIES_MAX];
         uint32_t provider_ms; /* The slowest provider of its addresses takes so long. */
     });
+    int32_t role_vip; /* scratch: the VIP of its leased role, plus 1 */
     STRUCT_GROUP(state, {
         struct budget moves;
         int64_t moved_ms;        /* of the last move; 0: never */
@@ -369,6 +370,7 @@ struct service_more {
         struct site_state site;
         struct cutover cutover; /* It sets is_observed, whatever the policy says. */
         bool is_contested;      /* Rule 47 holds it. */
+        bool is_isolated;       /* The open move has made `from` harmless: isolation.h. */
         struct budget lapses;   /* see lapses.h */
         uint8_t stretches;      /* Because of them, its leases are doubled so many times. */
     });

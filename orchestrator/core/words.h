@@ -112,7 +112,7 @@ enum keeping { KEEPING_UNTOLD, KEEPING_NO, KEEPING_YES, KEEPING_UNSEEN };
 enum node_roll { NODE_ROLL_NONE, NODE_ROLL_WAITS, NODE_ROLL_COMMAND };
 
 /* This decides whether a service may start elsewhere while its stop is unconfirmed. */
-enum fencing { FENCING_AUTO, FENCING_REQUIRED, FENCING_NONE };
+enum fencing { FENCING_AUTO, FENCING_REQUIRED, FENCING_NONE, FENCING_LEASE };
 
 /* A service can depend on another one in these ways. */
 enum dependency_kind {
@@ -124,9 +124,10 @@ enum dependency_kind {
     DEPENDENCY_INHIBITED_BY
 };
 
-/* A move goes through those of these phases that it needs: PREPARING, CLEARING, STOPPING, FENCING,
- * RELEASING, COMPARING, ACQUIRING_FIRST, STARTING, ACQUIRING, VERIFYING. New phases are appended to
- * the list, because snapshots store their numbers. A row is X(NAME, "name", "help"). */
+/* A move goes through those of these phases that it needs: PREPARING, CLEARING, STOPPING,
+ * ISOLATING, FENCING, RELEASING, COMPARING, ARMING, ACQUIRING_FIRST, STARTING, ACQUIRING,
+ * VERIFYING. New phases are appended to the list, because snapshots store their numbers. A row is
+ * X(NAME, "name", "help"). */
 #define PHASE_LIST(X)                                                                            \
     X(STEADY, "steady", "no action is in progress")                                              \
     X(STOPPING, "stopping", "the service is being stopped or demoted on the old node")           \
@@ -140,7 +141,10 @@ enum dependency_kind {
     X(VERIFYING, "verifying", "waiting for the checks to confirm that it works on the new node") \
     X(ACQUIRING_FIRST, "acquiring_first",                                                        \
       "the new node acquires the addresses before the service is started there")                 \
-    X(COMPARING, "comparing", "the replication positions of the members are being compared")
+    X(COMPARING, "comparing", "the replication positions of the members are being compared")     \
+    X(ISOLATING, "isolating",                                                                    \
+      "it may still run on the old node: its standbys are detached, or its lease has to end")    \
+    X(ARMING, "arming", "the new node acquires the lease of the active role")
 
 /* A node goes through these states when it is fenced. */
 #define FENCE_LIST(X)                                                       \
@@ -157,7 +161,8 @@ enum dependency_kind {
     X(STOPPING, "stopping",                                                                       \
       "it may run here although it is active elsewhere, and is being stopped")                    \
     X(REJOINING, "rejoining", "it is being made a standby of the new primary")                    \
-    X(CLEARING, "clearing", "the services that require it are stopped first")
+    X(CLEARING, "clearing", "the services that require it are stopped first")                     \
+    X(DETACHING, "detaching", "it is being disconnected from the old primary")
 
 /* UNUSED is never stored: views show it in place of FREE. */
 #define VIP_PHASE_LIST(X)                                                                \
@@ -183,7 +188,9 @@ enum dependency_kind {
     X(POSITIONS, "positions") \
     X(REJOIN, "rejoin")       \
     X(PROBE, "probe")         \
-    X(CUTOVER, "cutover")
+    X(CUTOVER, "cutover")     \
+    X(DETACH, "detach")       \
+    X(ARM, "arm")
 
 #define RESULT_LIST(X)            \
     X(DONE, "done")               \
@@ -288,7 +295,11 @@ enum dependency_kind {
       "nothing is started or promoted while another member may be active")                         \
     X(49, IN_PLACE, "in-place", "a service that already runs on one member is adopted there")    \
     X(50, CUTOVER, "cut-over",                                                                     \
-      "a service stays in place while it passes between Ephor and another program")
+      "a service stays in place while it passes between Ephor and another program")                \
+    X(51, DETACH, "detach",                                                                        \
+      "a synchronous primary that cannot be stopped is replaced once it has lost its standbys")    \
+    X(52, ROLE_LEASE, "role-lease",                                                                \
+      "a node stops a service when the lease of its role ends, and it is then started anew")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

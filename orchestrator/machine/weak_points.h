@@ -6,7 +6,7 @@
 
 #include "orchestrator/machine/machine.h"
 
-enum { WEAK_POINTS_MAX = 3 };
+enum { WEAK_POINTS_MAX = 4 };
 
 struct weak_point {
     uint32_t services;        /* how many it concerns */

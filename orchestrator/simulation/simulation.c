@@ -152,7 +152,9 @@ static int64_t due_ms(const struct simulation *p, const struct order *order)
     }
     if (is_silent(p, order->node))
         return now_ms + UNREACHABLE_MS;
-    return now_ms + (order->vip != NONE || order->kind == ORDER_PROBE ? ANSWER_MS : COMMAND_MS);
+    return now_ms + (order->vip != NONE || order->kind == ORDER_PROBE || order->kind == ORDER_ARM
+                         ? ANSWER_MS
+                         : COMMAND_MS);
 }
 
 static bool goes_on(const struct simulated_order *o)

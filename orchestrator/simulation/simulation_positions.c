@@ -23,6 +23,7 @@ void simulation_positions(struct core *core, int32_t service, simulation_answers
         struct replica *replica = replication_replica(core, r, i);
         struct position *p = &replica->position;
         bool follows = has_source && p->is_known && !position_has_diverged(p, &r->seen);
+        replica->boots_as_standby |= !r->is_reported;
         if (!answers(data, i)) {
             memset(p, 0, sizeof(*p));
             memcpy(replica->problem, "down", sizeof("down"));

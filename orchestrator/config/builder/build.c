@@ -10,6 +10,7 @@
 #include "orchestrator/config/builder/placement.h"
 #include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/groups/discovery.h"
+#include "orchestrator/config/groups/role_lease.h"
 #include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
@@ -501,7 +502,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     policy->version = 1;
     policy->name = conf_borrow(conf_setting_text(&top, "name"));
     policy->nodes = take_array(&build, conf_count(build.nodes));
-    policy->vips = take_array(&build, conf_count(build.vips));
+    policy->vips = take_array(&build, conf_count(build.vips) + conf_count(services));
     policy->services = take_array(&build, conf_count(services));
     policy->members = take_array(&build, members);
     policy->checks = take_array(&build, checks);
@@ -522,6 +523,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     conf_build_recovery(conf, policy);
     conf_build_sites(conf, policy);
     conf_build_replications(conf, policy);
+    conf_build_role_leases(conf, policy);
     conf_build_receivers(conf, policy);
     conf_build_public(conf, policy);
     conf->policy = policy;

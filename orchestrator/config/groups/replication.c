@@ -16,6 +16,26 @@ static void check_command(struct conf_issues *issues, const struct conf_value *g
                    "'%.80s' is not an absolute path of a program on the nodes", program->text);
 }
 
+/* It is no error without synchronous, which an operator sets to 0 to give up acknowledged writes.
+ */
+static void check_detach(struct conf_issues *issues, const struct conf_scope *service,
+                         struct conf_value *group, int64_t copies)
+{
+    struct conf_value *detach = conf_value_child(group, "detach");
+    check_command(issues, group, "detach");
+    if (detach == NULL)
+        return;
+    if (conf_value_child(group, "rejoin") == NULL)
+        conf_issue(issues, group, "rejoin",
+                   "is missing; detached standbys need it to follow a primary again");
+    else if (copies == 0)
+        conf_warn(
+            issues, detach,
+            "has no effect without synchronous; an asynchronous service needs fencing = \"lease\"");
+    else if (conf_setting_is(service, "fencing", "required"))
+        conf_warn(issues, detach, "has no effect with fencing = \"required\"");
+}
+
 void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
                             struct conf_value *service)
 {
@@ -32,6 +52,7 @@ void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
     check_command(issues, group, "position");
     check_command(issues, group, "rejoin");
     check_command(issues, group, "verify");
+    check_detach(issues, &scope, group, copies);
     for (size_t i = 0; i < 2 && !conf_setting_bool(&scope, "promotable"); i++)
         if (conf_value_child(service, roles[i]) == NULL)
             conf_issue(issues, service, roles[i],
@@ -62,6 +83,8 @@ static Ephor__Replication *build_replication(struct conf *conf, const struct con
     r->rejoin = conf_build_action(conf, PREFIX ".rejoin", conf_value_child(group, "rejoin"));
     if (conf_value_child(group, "verify") != NULL) /* other policies keep their digest */
         r->verify = conf_build_action(conf, PREFIX ".verify", conf_value_child(group, "verify"));
+    if (conf_value_child(group, "detach") != NULL)
+        r->detach = conf_build_action(conf, PREFIX ".detach", conf_value_child(group, "detach"));
     r->max_lag = (uint64_t)conf_setting_number(&scope, "max_lag");
     r->synchronous = conf_setting_u32(&scope, "synchronous");
     r->interval_ms = conf_setting_u32(&scope, "interval");

@@ -22,7 +22,7 @@ static struct conf_value *good_child(const struct conf_value *group, const char 
     return child == NULL || child->is_bad ? NULL : child;
 }
 
-static uint32_t number_of(const struct conf_value *port)
+uint32_t conf_port_number(const struct conf_value *port)
 {
     int64_t number = port == NULL ? 0 : port->number;
     if (port != NULL && port->kind == CONF_STRING)
@@ -30,22 +30,29 @@ static uint32_t number_of(const struct conf_value *port)
     return (uint32_t)number;
 }
 
+bool conf_rules_spare_ssh(struct conf_issues *issues, struct conf_doc *doc, struct conf_value *port,
+                          const struct conf_value *node)
+{
+    struct conf_scope ssh = conf_scope_ssh(doc, node);
+    if (conf_setting_u32(&ssh, "port") != conf_port_number(port))
+        return true;
+    conf_issue(issues, port, NULL, "%u is the SSH port of node '%s', which has to stay open",
+               conf_port_number(port), node->name);
+    return false;
+}
+
 static void check_port_on(struct port_rules *r, struct conf_value *port,
                           const struct conf_value *node)
 {
-    const char *key = conf_arena_format(r->doc->arena, "%s:%u", node->name, number_of(port));
+    const char *key = conf_arena_format(r->doc->arena, "%s:%u", node->name, conf_port_number(port));
     struct conf_value *owner = conf_value_own(r->owners, key);
-    struct conf_scope ssh = conf_scope_ssh(r->doc, node);
     if (owner != NULL) {
         conf_issue(
             r->issues, port, NULL,
             "port %u of node '%s' already follows VIP '%s'; name it only once, because it is "
             "closed on all addresses of the node",
-            number_of(port), node->name, owner->text);
-    } else if (conf_setting_u32(&ssh, "port") == number_of(port)) {
-        conf_issue(r->issues, port, NULL, "%u is the SSH port of node '%s', which has to stay open",
-                   number_of(port), node->name);
-    } else {
+            conf_port_number(port), node->name, owner->text);
+    } else if (conf_rules_spare_ssh(r->issues, r->doc, port, node)) {
         owner = conf_value_new(r->doc->arena, CONF_STRING, key, NULL, 0);
         owner->text = r->vip->name;
         conf_value_append(r->doc->arena, r->owners, owner);
@@ -60,11 +67,11 @@ static bool may_hold(const struct conf_value *node, const struct conf_value *vip
 
 static void check_port(struct port_rules *r, struct conf_value *port)
 {
-    if (number_of(port) >= EPHEMERAL_MIN && number_of(port) <= EPHEMERAL_MAX)
+    if (conf_port_number(port) >= EPHEMERAL_MIN && conf_port_number(port) <= EPHEMERAL_MAX)
         conf_warn(r->issues, port,
                   "Linux may give port %u to an outgoing connection, which would then be blocked; "
                   "add it to net.ipv4.ip_local_reserved_ports, or use one above %d",
-                  number_of(port), EPHEMERAL_MAX);
+                  conf_port_number(port), EPHEMERAL_MAX);
     CONF_EACH_GROUP(member, good_child(r->service, "members"))
     {
         const struct conf_value *name = good_child(member, "node");
@@ -142,7 +149,7 @@ Ephor__VipPorts *conf_build_vip_ports(struct conf *conf, const struct conf_value
     ports->exempt = conf_arena_take(&conf->arena, (conf_count(exempt) + 1) * sizeof(char *));
     CONF_EACH_TEXT(port, guarded)
     {
-        ports->guarded[ports->n_guarded++] = number_of(port);
+        ports->guarded[ports->n_guarded++] = conf_port_number(port);
     }
     CONF_EACH_TEXT(written, exempt)
     {
@@ -152,8 +159,8 @@ Ephor__VipPorts *conf_build_vip_ports(struct conf *conf, const struct conf_value
         ports->exempt[ports->n_exempt++] =
             conf_arena_text(&conf->arena, ip_network_format(&network, text));
     }
-    ports->probe = number_of(conf_value_child(group, "probe"));
-    ports->probe_target = number_of(conf_value_child(group, "probe_target"));
+    ports->probe = conf_port_number(conf_value_child(group, "probe"));
+    ports->probe_target = conf_port_number(conf_value_child(group, "probe_target"));
     if (ports->probe != 0 && ports->probe_target == 0)
         ports->probe_target = ports->guarded[0];
     return ports;

@@ -4,6 +4,13 @@
 
 #include "orchestrator/config/builder/build.h"
 
+/* Returns 0 for NULL. */
+uint32_t conf_port_number(const struct conf_value *port);
+
+/* Returns false after it has reported that Ephor logs in to the node on this port. */
+bool conf_rules_spare_ssh(struct conf_issues *issues, struct conf_doc *doc, struct conf_value *port,
+                          const struct conf_value *node);
+
 void conf_rules_vip_ports(struct conf_issues *issues, struct conf_doc *doc);
 
 /* Returns NULL if the VIP has no ports. */

@@ -12,6 +12,7 @@
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/groups/login.h"
 #include "orchestrator/config/groups/quorum_engine.h"
+#include "orchestrator/config/groups/role_lease.h"
 #include "orchestrator/config/groups/vip_ports.h"
 #include "orchestrator/config/schema/format.h"
 
@@ -427,6 +428,7 @@ static void check_vips(struct rules *rules)
         check_vip(rules, vip);
         check_provider(rules, vip);
     }
+    conf_rules_role_leases(rules->issues, rules->doc);
     conf_rules_vip_ports(rules->issues, rules->doc);
 }
 

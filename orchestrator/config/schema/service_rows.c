@@ -155,6 +155,13 @@ const struct conf_row conf_service_rows[] = {
             .help = "Program, as an absolute path, and its arguments."),
     DURATION("services.*.replication.verify.timeout", SECOND, MINUTE, .fallback = "\"10s\"",
              .help = "Time after which the member is not ready."),
+    ACTION("services.*.replication.detach",
+           .help = "Command that disconnects a standby from its primary until its next rejoin. "
+                   "With synchronous, a lost primary is then replaced without fence devices."),
+    COMMAND("services.*.replication.detach.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.detach.timeout", SECOND, HOUR, .fallback = "\"30s\"",
+             .help = "Time after which the command is terminated."),
     ACTION("services.*.agent",
            .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
                    "], or a unit, [ \"systemd:nginx\" ]. It performs every action that has no "
@@ -181,13 +188,29 @@ const struct conf_row conf_service_rows[] = {
            .help = "Hooks that a move waits for. before_move can only prevent a move that waits "
                    "for it."),
     CHOICE("services.*.fencing",
-           ENUM3("auto", EPHOR__FENCING__FENCING_AUTO, "required", EPHOR__FENCING__FENCING_REQUIRED,
-                 "none", EPHOR__FENCING__FENCING_NONE),
+           ENUM4("auto", EPHOR__FENCING__FENCING_AUTO, "required", EPHOR__FENCING__FENCING_REQUIRED,
+                 "none", EPHOR__FENCING__FENCING_NONE, "lease", EPHOR__FENCING__FENCING_LEASE),
            .flags = CONF_IN_DEFAULTS, .fallback = "\"auto\"", FIELD(Service, fencing),
            .help = "If the old node does not confirm that the service has stopped, auto: it is "
                    "switched off if it has fence devices, else the service stays. required: also "
                    "if it only has to release VIPs. none: the service moves anyway and may run "
-                   "twice."),
+                   "twice. lease: the node stops it when the lease of its role ends."),
+    GROUP("services.*.role_lease", .help = "With fencing = \"lease\": how a node ends the active "
+                                           "role by itself. It needs ephor-node."),
+    ARRAY("services.*.role_lease.ports", PORT, GUARDED_PORTS_MAX,
+          .help = "TCP ports of the service. The kernel closes them when the lease ends, also for "
+                  "local clients."),
+    ACTION("services.*.role_lease.stop", .like = "services.*.restart",
+           .help =
+               "Command that the node runs when the lease ends. The default is stop or demote."),
+    DURATION("services.*.role_lease.duration", 3 * SECOND, MINUTE, .fallback = "\"4s\"",
+             .help = "Length of the lease. The service survives a shorter outage of the network."),
+    DURATION("services.*.role_lease.grace", SECOND, 10 * MINUTE,
+             .help = "Time for the stop, which a failover waits for after the lease. The default "
+                     "is 1s, or 10s with a watchdog."),
+    TEXT("services.*.role_lease.watchdog", TEXT, 31,
+         .help = "Device, such as \"/dev/watchdog\", that resets the node unless the stop succeeds "
+                 "within grace."),
     TEXT("services.*.together", NAME, 47,
          .help = "Service that must be active on the same node. This service follows it, and "
                  "both move together."),

@@ -30,7 +30,8 @@ struct service *cutover_next(const struct core *core, uint64_t group, const stru
 /* Returns the open cut-over that covers this address, or NULL. */
 static const struct cutover *cutover_of_vip(const struct core *core, const struct vip *vip)
 {
-    if (vip->service == NONE || !cutover_is_open(core, core_service(core, vip->service)))
+    if (vip->service == NONE || vip->role_grace_ms != 0 ||
+        !cutover_is_open(core, core_service(core, vip->service)))
         return NULL;
     const struct cutover *c = cutover_of(core, core_service(core, vip->service));
     return c->node == NONE || site_allows_vip(core, vip, c->node) ? c : NULL;

@@ -20,6 +20,20 @@ enum publication { /* Has its provider routed it to the holder? */
                    PUBLICATION_OVERDUE,
 };
 
+enum arming { ARMING_NONE, ARMING_FAILED, ARMING_DONE, ARMING_EXPIRED };
+
+struct role {                   /* See recovery/role_lease.h. */
+    uint64_t order, term, boot; /* of the newest order to arm the holder */
+    int64_t due_ms;    /* its deadline, or the next try; after the release, the end of the role */
+    uint32_t grace_ms; /* the longest that the holder may use */
+    uint8_t arming;    /* enum arming */
+    bool had_program;  /* The node ran ephor-node then. The shell loop disarms it. */
+    bool is_open;      /* The order has no outcome yet. */
+    bool is_stopping;  /* A stop was ordered, which disarms the holder if it succeeds. */
+    bool dismisses;    /* The release leaves the service alone. */
+    char failure[TEXT_SIZE]; /* with ARMING_FAILED */
+};
+
 struct vip {
     STRUCT_GROUP(policy, {
         char name[NAME_SIZE];
@@ -31,6 +45,7 @@ struct vip {
         uint32_t short_lease_ms;   /* the same with the fast profile (profile.h); 0: none */
         uint32_t
             partnered_lease_ms; /* likewise while promises are known to work; 0: no other one */
+        uint32_t role_grace_ms; /* It stands for a role, unless this is 0. */
         uint8_t site;           /* Only nodes of this site hold it; see sites.h. */
         uint32_t load;          /* what it weighs where addresses are spread */
         bool is_kept;           /* It has no lease, and stays until it is released. */
@@ -66,6 +81,7 @@ struct vip {
         int64_t moved_ms; /* its last move alone (spread.h), or the end of being unused (sites.h) */
         int64_t since_ms; /* of the phase */
         uint32_t signs[SIGN_COUNT]; /* These members have reported each cutover_sign, as bits. */
+        struct role role;
     });
     int32_t checks, next; /* scratch: its first check, the next VIP of the service */
 };

@@ -20,7 +20,8 @@ bool activity_is_handover(const struct service *s)
 
 bool activity_is_command(const struct member *m)
 {
-    return m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING;
+    return m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING ||
+           m->step == STEP_DETACHING;
 }
 
 bool activity_has_commands(const struct core *core, const struct service *s)

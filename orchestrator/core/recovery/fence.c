@@ -67,7 +67,7 @@ bool fence_frees(const struct core *core, int32_t i, const struct service *s, co
 
 /* A planned move is not worth a node that can still be asked, nor is a service that has no other
  * place. */
-static bool is_worth_a_node(const struct core *core, const struct service *s)
+bool fence_has_cause(const struct core *core, const struct service *s)
 {
     bool is_failure =
         (s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH) && s->target != s->from;
@@ -76,7 +76,7 @@ static bool is_worth_a_node(const struct core *core, const struct service *s)
 
 bool fence_is_worth(const struct core *core, const struct service *s)
 {
-    return fence_can(core, core_member(core, s->from)->node) && is_worth_a_node(core, s);
+    return fence_can(core, core_member(core, s->from)->node) && fence_has_cause(core, s);
 }
 
 /* ---------------------------------------------------------------- should it be switched off? */

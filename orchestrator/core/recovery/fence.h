@@ -47,6 +47,8 @@ void fence_request(struct core *core, const struct fact *fact, struct effects *e
 
 /* Its stop on the node that it leaves is not confirmed: is that node switched off? */
 bool fence_is_worth(const struct core *core, const struct service *service);
+/* Does the open move justify force against its old member, by whatever means? */
+bool fence_has_cause(const struct core *core, const struct service *s);
 
 /* A report about the reach of the node has a boot id. */
 void fence_note_boot(struct core *core, int32_t node, const struct fact *reach,

@@ -2,8 +2,9 @@
  * and a defined outcome. In this order, the ones in brackets only where the policy asks for them or
  * something is in the way:
  *
- *   STEADY -> [PREPARING] -> [CLEARING] -> [STOPPING] -> [FENCING] -> RELEASING ->
- *   [COMPARING] -> [ACQUIRING_FIRST] -> [STARTING] -> ACQUIRING -> [VERIFYING] -> STEADY
+ *   STEADY -> [PREPARING] -> [CLEARING] -> [STOPPING] -> [ISOLATING] -> [FENCING] -> RELEASING ->
+ *   [COMPARING] -> [ARMING] -> [ACQUIRING_FIRST] -> [STARTING] -> ACQUIRING -> [VERIFYING] ->
+ * STEADY
  *
  * WAIT-OUT: no grant to another node before every address of the service is FREE again, and FREE
  * comes only from a confirmed release, from the certain end of the lease, or from the node being
@@ -15,13 +16,15 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/move_compare.h"
+#include "orchestrator/core/recovery/move_place.h"
 #include "orchestrator/core/recovery/move_state.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -29,10 +32,15 @@
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/sites.h"
-#include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
+
+static void forget_isolation(struct core *core, struct service *s)
+{
+    if (core_service_more(core, s)->is_isolated)
+        core_change_service(core, s)->is_isolated = false;
+}
 
 static void phase_set(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
 {
@@ -43,35 +51,7 @@ static void phase_set(struct core *core, struct service *s, enum phase phase, in
     s->deadline_ms = limit_ms == NEVER_MS ? NEVER_MS : core->at_ms + limit_ms;
 }
 
-static void look_around(struct core *core, int32_t member)
-{
-    if (member != NONE)
-        stale_shared(core, core_member(core, member)->node, core_member(core, member)->service);
-}
-
-static void set_active(struct core *core, struct service *s, int32_t member)
-{
-    const int32_t members[] = {s->active, member};
-    int64_t falls_ms[2] = {0};
-    for (int i = 0; i < 2; i++) {
-        look_around(core, members[i]);
-        falls_ms[i] = members[i] == NONE ? 0 : common_cause_fall_ms(core, members[i]);
-    }
-    s->active = member;
-    for (int i = 0; i < 2; i++)
-        if (members[i] != NONE) /* what is not active does not count as failed */
-            common_cause_changed(core, members[i], falls_ms[i]);
-}
-
 /* ---------------------------------------------------------------- the end, and the beginning */
-
-static void forget_better(struct core *core, struct service *s)
-{
-    if (core_service_more(core, s)->better == NONE)
-        return;
-    core_change_service(core, s)->better = NONE;
-    core_change_service(core, s)->better_since_ms = 0;
-}
 
 static void end_move(struct core *core, int32_t service, struct effects *effects)
 {
@@ -81,7 +61,7 @@ static void end_move(struct core *core, int32_t service, struct effects *effects
         effects->moved[effects->moved_count++] =
             (struct moved){s->from, s->active, (enum rule)s->cause};
     s->placing_ms = 0;
-    forget_better(core, s);
+    move_forget_better(core, s);
     phase_set(core, s, PHASE_STEADY, NEVER_MS);
     journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is active on %s",
                 core_node_of(core, s->active)->name);
@@ -107,7 +87,7 @@ static void begin_acquire(struct core *core, struct service *s, enum phase phase
 static void begin_start(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
-    set_active(core, s, s->target);
+    move_set_active(core, s, s->target);
     unconfirmed_stop_forget(core, s->target);
     replication_note_promotion(core, service);
     if (!service_has_start(s)) {
@@ -138,7 +118,7 @@ static void stop_done(struct core *core, int32_t service, struct effects *effect
 {
     struct service *s = core_service(core, service);
     if (s->target == NONE)
-        set_active(core, s, NONE);
+        move_set_active(core, s, NONE);
     begin_release(core, service, effects);
 }
 
@@ -181,31 +161,6 @@ static void begin_clear(struct core *core, int32_t service, struct effects *effe
         phase_set(core, s, PHASE_CLEARING, dependency_clear_ms(core, service));
 }
 
-/* Rule 28: it is taken to have been done, so that what comes next can be told, too. */
-static void observe(struct core *core, int32_t service)
-{
-    struct service *s = core_service(core, service);
-    set_active(core, s, s->target);
-    s->is_stop_failed = false;
-    s->placing_ms = 0;
-    forget_better(core, s);
-}
-
-void move_adopt(struct core *core, int32_t service, const struct decision *d,
-                struct effects *effects)
-{
-    struct service *s = core_service(core, service);
-    journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
-                "%sadopt it on %s: %s (rule %d, %s)", s->is_observed ? "would " : "",
-                core_node_of(core, d->target)->name, d->text, d->rule, rule_name(d->rule));
-    journal_identify(effects, d->rule, "", core_node_of(core, d->target)->name);
-    s->target = d->target;
-    s->cause = (uint8_t)d->rule;
-    unconfirmed_stop_forget(core, d->target);
-    observe(core, service);
-    instances_note_placement(core, service, effects);
-}
-
 void move_begin(struct core *core, int32_t service, int32_t target, enum rule cause,
                 const char *why, struct effects *effects)
 {
@@ -217,6 +172,7 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
         s->is_stop_failed = false;
     site_note_move(core, s, cause);
     s->from = s->active;
+    forget_isolation(core, s);
     s->target = target;
     s->cause = (uint8_t)cause;
     s->order = core->index;
@@ -226,10 +182,10 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
          cause == RULE_DENIED))
         move_date(core, s);
     move_limits_spend(core, service);
-    look_around(core, target);
+    move_look_around(core, target);
     move_report_decision(core, s, why, effects);
     if (s->is_observed) {
-        observe(core, service);
+        move_observe(core, service);
         if (s->from == NONE)
             instances_note_placement(core, service, effects);
     } else if (service_settings(s)->before_timeout_ms > 0 && target != NONE) {
@@ -257,7 +213,7 @@ static void give_up_unstarted(struct core *core, int32_t service, const char *wh
 {
     struct service *s = core_service(core, service);
     note_failure(core, s, why, effects);
-    look_around(core, s->target);
+    move_look_around(core, s->target);
     s->target = NONE;
     stop_done(core, service, effects);
 }
@@ -272,8 +228,9 @@ void move_give_up(struct core *core, int32_t service, const char *why, struct ef
         return;
     }
     note_failure(core, s, why, effects);
-    set_active(core, s, s->target);
+    move_set_active(core, s, s->target);
     s->from = s->active;
+    forget_isolation(core, s);
     s->target = NONE;
     s->is_stop_failed = false;
     begin_stop(core, service, effects);
@@ -288,7 +245,7 @@ static void stop_failed(struct core *core, int32_t service, const char *why,
     unconfirmed_stop_count_failure(core, core_member(core, s->from));
     core->moves++;
     move_date(core, s); /* the next try has to wait */
-    look_around(core, s->target);
+    move_look_around(core, s->target);
     s->target = NONE;
     phase_set(core, s, PHASE_STEADY, NEVER_MS);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
@@ -307,6 +264,11 @@ static void stop_unconfirmed(struct core *core, int32_t service, const char *why
                     "= \"none\"",
                     core_node_of(core, s->from)->name, why);
         stop_assumed(core, service, effects);
+    } else if (core_service_more(core, s)->is_isolated) {
+        stop_assumed(core, service, effects);
+    } else if (s->phase == PHASE_STOPPING && move_can_isolate(core, s)) {
+        phase_set(core, s, PHASE_ISOLATING, NEVER_MS);
+        isolation_begin(core, service, why, effects);
     } else if (fence_is_worth(core, s)) {
         core->is_fence_stale = true;
         phase_set(core, s, PHASE_FENCING, NEVER_MS);
@@ -328,7 +290,7 @@ static void hook_refused(struct core *core, int32_t service, const char *why,
                 rule_name(RULE_HOOK), why);
     journal_identify(effects, RULE_HOOK, "", core_node_of(core, s->target)->name);
     core_change_member(core, core_member(core, s->target))->avoid_until_ms = core->at_ms + AVOID_MS;
-    look_around(core, s->target);
+    move_look_around(core, s->target);
     s->target = NONE;
     phase_set(core, s, PHASE_STEADY, NEVER_MS);
 }
@@ -368,6 +330,23 @@ static bool advance_fencing(struct core *core, int32_t service, struct effects *
     return true;
 }
 
+static bool advance_isolating(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    const struct node *node = core_node_of(core, s->from);
+    enum isolation isolation =
+        node->fence == FENCE_DONE ? ISOLATION_DONE : isolation_review(core, service, effects);
+    if (node->reach == REACH_UP && node->reach_since_ms > s->since_ms)
+        begin_stop(core, service, effects);
+    else if (isolation == ISOLATION_DONE)
+        stop_assumed(core, service, effects);
+    else if (isolation == ISOLATION_FAILED)
+        stop_unconfirmed(core, service, "it could not be isolated", effects);
+    else
+        return false;
+    return true;
+}
+
 static bool advance_releasing(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
@@ -380,7 +359,7 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
     if (rival == RIVAL_PASSING)
         return false;
     if (rival == RIVAL_LASTING) { /* Rule 48 then says what is in the way. */
-        look_around(core, s->target);
+        move_look_around(core, s->target);
         s->target = NONE;
         stop_done(core, service, effects);
         return true;
@@ -393,6 +372,8 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
         give_up_unstarted(core, service, why, effects);
     else if (move_compare_begin(core, service))
         return true;
+    else if (role_lease_of(core, s) != NULL)
+        phase_set(core, s, PHASE_ARMING, ROLE_ARM_MS);
     else if (move_takes_vips_first(core, s))
         begin_acquire(core, s, PHASE_ACQUIRING_FIRST);
     else
@@ -419,8 +400,25 @@ static void begin_start_with_vips(struct core *core, int32_t service, struct eff
         begin_stop(core, service, effects);
     else if (move_find_rival(core, s) != RIVAL_NONE)
         begin_release(core, service, effects);
+    else if (s->phase == PHASE_ARMING && move_takes_vips_first(core, s))
+        begin_acquire(core, s, PHASE_ACQUIRING_FIRST);
     else
         begin_start(core, service, effects);
+}
+
+static bool advance_arming(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    if (core_node_of(core, s->target)->reach == REACH_DOWN ||
+        core_node_of(core, s->target)->fence == FENCE_DONE)
+        give_up_unstarted(core, service, "its node is unreachable", effects);
+    else if (!role_lease_is_settled(core, s) && core->at_ms < s->deadline_ms)
+        return false;
+    else if (role_lease_has_expired(core, s->target))
+        give_up_unstarted(core, service, "the lease of its role has expired", effects);
+    else
+        begin_start_with_vips(core, service, effects);
+    return true;
 }
 
 static void begin_verify(struct core *core, int32_t service, struct effects *effects)
@@ -528,6 +526,10 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
         return true;
     case PHASE_STOPPING:
         return advance_stopping(core, service, effects);
+    case PHASE_ISOLATING:
+        return advance_isolating(core, service, effects);
+    case PHASE_ARMING:
+        return advance_arming(core, service, effects);
     case PHASE_FENCING:
         return advance_fencing(core, service, effects);
     case PHASE_RELEASING:

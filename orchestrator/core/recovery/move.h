@@ -32,8 +32,4 @@ static inline void move_date(struct core *core, struct service *service)
     core_change_service(core, service)->moved_ms = core->at_ms;
 }
 
-/* Rule 49: the target becomes the active member without any command. */
-void move_adopt(struct core *core, int32_t service, const struct decision *d,
-                struct effects *effects);
-
 #endif

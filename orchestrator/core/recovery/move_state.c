@@ -3,6 +3,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
@@ -21,9 +22,14 @@ bool move_has_vips(const struct core *core, int32_t service)
     return true;
 }
 
+bool move_can_isolate(const struct core *core, const struct service *s)
+{
+    return fence_has_cause(core, s) && isolation_is_possible(core, s->from, NULL);
+}
+
 bool move_can_go_on(const struct core *core, const struct service *s)
 {
-    return s->fencing == FENCING_NONE || fence_is_worth(core, s);
+    return s->fencing == FENCING_NONE || fence_is_worth(core, s) || move_can_isolate(core, s);
 }
 
 bool move_is_released(const struct core *core, int32_t service)
@@ -83,7 +89,8 @@ void move_report_decision(const struct core *core, const struct service *s, cons
                     "%s%s: %s (rule %d, %s)", would,
                     replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
                         ? "promote it again"
-                        : "start it again, because no other member is fit",
+                    : cause == RULE_ROLE_LEASE ? "activate it again"
+                                               : "start it again, because no other member is fit",
                     why, cause, rule_name(cause));
     else if (target == NONE)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),

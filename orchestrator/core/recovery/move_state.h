@@ -12,6 +12,8 @@ bool move_has_vips(const struct core *core, int32_t service);
  * actor to try: who has just begun to lead may reach it in a moment. */
 bool move_can_go_on(const struct core *core, const struct service *s);
 
+bool move_can_isolate(const struct core *core, const struct service *s);
+
 /* Releasing is over when every address that has to go is free, under whatever name. */
 bool move_is_released(const struct core *core, int32_t service);
 

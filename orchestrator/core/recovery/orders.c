@@ -30,7 +30,7 @@ static bool may_hold(const struct core *core, const struct vip *vip)
 static int32_t heir_of(const struct core *core, const struct vip *vip)
 {
     const struct service *s = vip->service == NONE ? NULL : core_service(core, vip->service);
-    if (s == NULL || s->phase != PHASE_RELEASING || s->target == NONE)
+    if (s == NULL || s->phase != PHASE_RELEASING || s->target == NONE || vip->role_grace_ms != 0)
         return NONE;
     int32_t node = core_member(core, s->target)->node;
     bool can = node != vip->holder && may_begin_on(core, node) && vip_would_guard(core, vip, node);
@@ -75,6 +75,13 @@ static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
             break;
         }
         emit(data, &order);
+        if (vip->role.is_open && may_begin_on(core, vip->holder))
+            emit(data, &(struct order){.kind = ORDER_ARM,
+                                       .id = vip->role.order,
+                                       .node = vip->holder,
+                                       .service = vip->service,
+                                       .vip = NONE,
+                                       .deadline_ms = vip->role.due_ms});
     }
 }
 
@@ -128,6 +135,7 @@ static void restart_orders_of(const struct core *core, const struct service *s, 
             continue;
         struct order order = {.kind = is_restart                  ? ORDER_RESTART
                                       : m->step == STEP_REJOINING ? ORDER_REJOIN
+                                      : m->step == STEP_DETACHING ? ORDER_DETACH
                                       : s->run == RUN_ACTIVE      ? ORDER_STOP
                                                                   : ORDER_DEMOTE,
                               .id = core_member_more(core, m)->order,

@@ -14,8 +14,10 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/move_compare.h"
+#include "orchestrator/core/recovery/move_place.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/restart.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
@@ -203,6 +205,16 @@ static bool advance_service(struct core *core, int32_t service, struct effects *
     return false;
 }
 
+static bool advance_role(struct core *core, int32_t service, struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    if (role_lease_of(core, s) == NULL || data_hold_applies(core, service))
+        return false;
+    bool is_automatic =
+        decide_is_allowed(core, service, NULL, &(struct decision){.wake_ms = NEVER_MS});
+    return role_lease_advance(core, s, is_automatic, effects);
+}
+
 /* Every member of a service, and it itself, as far as it goes. True if one did: what was decided
  * about the others before may have to be decided anew. */
 static bool settle_once(struct core *core, int32_t service, struct effects *effects)
@@ -210,6 +222,8 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     const struct service *s = core_service(core, service);
     int limit = TRANSITIONS_MAX + (s->is_spread ? 4 * core_vip_count(core) : 0);
     bool moved = false;
+    for (int n = 0; advance_role(core, service, effects); n++)
+        PRE(n < TRANSITIONS_MAX);
     if (cutover_is_open(core, s))
         return cutover_advance(core, service, effects);
     if (data_hold_applies(core, service)) {
@@ -271,6 +285,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         held_restarts_ask(core, service, effects);
     }
     wake_by(s, lapses_ms);
+    wake_by(s, role_lease_next_ms(core, s));
     wake_by(s, probe_next_ms(core, service));
     wake_by(s, shared_cause_next_ms(core, s));
     wake_by(s, vip_visibility_report(core, service, effects));
@@ -364,11 +379,16 @@ static bool goes_on_without(const struct core *core, int32_t service)
     return best == NONE || !fit_is_ready(core, best);
 }
 
+static bool is_awaited(const struct core *core, const struct vip *vip)
+{
+    return vip->role_grace_ms == 0 && move_takes_vips(core_service(core, vip->service));
+}
+
 /* The grant stands: it is asked on, and takes the address as soon as it can. */
 static void hold_denied(struct core *core, struct vip *vip, const struct fact *f,
                         struct effects *effects)
 {
-    bool is_moved = move_takes_vips(core_service(core, vip->service));
+    bool is_moved = is_awaited(core, vip);
     if (vip_denied(core, vip, f->outcome.result == RESULT_DECLINED))
         journal_add(effects, SEVERITY_ERROR, EVENT_OUTCOME, vip->name,
                     "%s was not acquired by %s: %s", vip->address,
@@ -394,7 +414,7 @@ static void hold_failed(struct core *core, struct vip *vip, const struct fact *f
     }
     bool has_run_out = f->outcome.result == RESULT_ENDED;
     bool is_lost = has_run_out || f->outcome.result == RESULT_LOST;
-    bool is_moved = s != NULL && move_takes_vips(s);
+    bool is_moved = s != NULL && is_awaited(core, vip);
     bool stays = !is_moved && stays_put(vip, f);
     vip->has_run_out = has_run_out;
     journal_add(effects, is_lost ? SEVERITY_WARNING : SEVERITY_ERROR, EVENT_OUTCOME, vip->name,
@@ -467,6 +487,8 @@ static void release_outcome(struct core *core, struct vip *vip, const struct fac
 {
     enum order_result result = f->outcome.result;
     bool is_over = result == RESULT_ENDED && !vip_is_strict(core, vip);
+    if ((result == RESULT_DONE || is_over) && vip->role_grace_ms != 0)
+        role_lease_note_release(core, vip, is_over);
     if (result == RESULT_DONE || is_over)
         vip_freed(core, vip, is_over ? "had it until its lease expired" : "released it", effects);
     else if (result == RESULT_REFUSED)
@@ -524,6 +546,8 @@ static bool command_outcome(struct core *core, const struct fact *f, struct effe
     if (service == NONE)
         return false;
     stale_service(core, service);
+    if (f->outcome.kind == ORDER_ARM)
+        return role_lease_note_arming(core, core_service(core, service), f, effects);
     return restart_outcome(core, service, f, effects) || move_outcome(core, service, f, effects);
 }
 

@@ -8,7 +8,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/detach.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
@@ -180,7 +182,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
         int64_t stop_ms = NEVER_MS;
         if ((instances_prepare_stop(core, member) &&
              unconfirmed_stop_begin(core, member, &stop_ms, effects)) ||
-            rejoin_begin(core, member, &stop_ms, effects))
+            detach_begin(core, member, effects) || rejoin_begin(core, member, &stop_ms, effects))
             return true;
         if (works && core_member_more(core, m)->tries > 0)
             core_change_member(core, m)->tries = 0;
@@ -217,6 +219,8 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
         return true;
     case STEP_STOPPING:
         return unconfirmed_stop_advance(core, member, effects);
+    case STEP_DETACHING:
+        return detach_advance(core, member, effects);
     case STEP_REJOINING:
         return rejoin_advance(core, member, effects);
     }
@@ -248,6 +252,7 @@ static enum step step_of(enum order_kind kind)
 {
     return kind == ORDER_RESTART                        ? STEP_RESTARTING
            : kind == ORDER_REJOIN                       ? STEP_REJOINING
+           : kind == ORDER_DETACH                       ? STEP_DETACHING
            : kind == ORDER_STOP || kind == ORDER_DEMOTE ? STEP_STOPPING
                                                         : STEP_IDLE;
 }
@@ -265,6 +270,8 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
         if (m->step == STEP_STOPPING) {
             unconfirmed_stop_outcome(core, i, f, effects);
             probe_note_stop(core, i, f);
+        } else if (m->step == STEP_DETACHING) {
+            detach_outcome(core, i, f, effects);
         } else if (m->step == STEP_REJOINING) {
             rejoin_outcome(core, i, f, effects);
         } else {
@@ -293,7 +300,8 @@ static const char *find_obstacle(const struct core *core, int32_t member)
         return "a recovery is in progress; try again in a moment";
     if (s->run == RUN_ACTIVE && s->active != member)
         return "it runs on the active member only";
-    if (s->is_stop_failed || unconfirmed_stop_find(core, s) != NONE)
+    if (s->is_stop_failed || unconfirmed_stop_find(core, s) != NONE ||
+        role_lease_has_expired(core, member))
         return "a stop of the service has not been confirmed";
     if (instances_restart_activates(core, member) &&
         instances_find_rival(core, member, NULL, &d) != RIVAL_NONE)

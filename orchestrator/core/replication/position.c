@@ -124,6 +124,16 @@ static void parse_second_line(const char *text, struct position *p)
     }
 }
 
+bool position_boots_as_standby(const char *text)
+{
+    text += strcspn(text, "\n");
+    text += *text == '\n';
+    for (struct word word; next_word(&text, &word);)
+        if (is_word(word, "boots=standby"))
+            return true;
+    return false;
+}
+
 const char *position_parse(const char *text, struct position *p)
 {
     const char *problem = parse_first_line(text, POSITION_PARTS_MAX, p);

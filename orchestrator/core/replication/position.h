@@ -1,7 +1,7 @@
 /* Replication positions, as a position command prints them (doc/databases.md):
  *
  *   [primary|standby] [unit=bytes|transactions] [synchronous=N] [[STREAM/]BRANCH:]NUMBER... | empty
- *   [confirming=N] [unapplied=N] [writable=0]
+ *   [confirming=N] [unapplied=N] [writable=0] [boots=standby]
  *
  * A stream is a sequence of writes that is counted on its own: PostgreSQL and Redis have one,
  * MariaDB has one for each domain, MySQL one for each source. A branch is a stretch of a stream
@@ -46,6 +46,9 @@ const char *position_parse(const char *text, struct position *position);
 
 /* The same up to rules 15, which know neither the second line nor more than 16 parts. */
 const char *position_parse_rules_15(const char *text, struct position *position);
+
+/* Does the text say that the server would take no writes after a boot? */
+bool position_boots_as_standby(const char *text);
 
 /* How much of `want` is not in `have`. */
 uint64_t position_missing(const struct position *have, const struct position *want);

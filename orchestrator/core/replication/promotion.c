@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/replication/detach.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 
@@ -19,6 +20,7 @@ struct judge {
     int32_t primary;    /* the old one; NONE: there never was one */
     bool is_live;       /* it still takes writes, so positions are of different moments */
     bool has_final;
+    bool is_detached; /* It may still run, so the positions of attached standbys can grow. */
 };
 
 struct finding { /* about one candidate */
@@ -110,14 +112,6 @@ static bool reject_loss(const struct judge *j, int32_t candidate, struct finding
 
 /* ---------------------------------------------------------------- one candidate */
 
-static int32_t count_copies(const struct replication *r)
-{
-    uint32_t copies = r->has_led                ? r->copies
-                      : r->seen.has_synchronous ? r->seen.synchronous
-                                                : r->synchronous;
-    return (int32_t)(copies < r->synchronous ? copies : r->synchronous);
-}
-
 /* Does the old primary still have all that it wrote? A power cut can shorten its log. A standby
  * that is ahead proves that it did, and a server that may do so reports synchronous=0. */
 static bool is_final_whole(const struct judge *j)
@@ -126,7 +120,8 @@ static bool is_final_whole(const struct judge *j)
     bool was_away = node->reach_since_ms > j->r->seen_ms;
     if (j->core->rules < RULES_DATA || j->terms->is_planned)
         return true;
-    return lack_of_others(j, j->primary, NONE) == 0 && (count_copies(j->r) > 0 || !was_away);
+    return lack_of_others(j, j->primary, NONE) == 0 &&
+           (replication_count_copies(j->r) > 0 || !was_away);
 }
 
 /* Has it shown whether it is ahead of the primary's final position? One that has branched off
@@ -144,11 +139,13 @@ static bool has_answered(const struct judge *j, int32_t member)
 static bool has_acknowledged(const struct judge *j, int32_t candidate, struct finding *f)
 {
     const struct replication *r = j->r;
-    int32_t copies = count_copies(r);
+    int32_t copies = replication_count_copies(r);
     int32_t needed = j->end - j->first - copies, witnesses = 0;
     bool is_unanimous = true;
     for (int32_t i = j->first; i < j->end; i++) {
-        witnesses += i != j->primary && is_witness(j, i);
+        bool is_final =
+            !j->is_detached || replication_replica(j->core, r, i)->link == LINK_DETACHED;
+        witnesses += i != j->primary && is_witness(j, i) && is_final;
         is_unanimous &= i == j->primary || has_answered(j, i);
     }
     if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
@@ -219,6 +216,9 @@ static bool is_first_primary(const struct judge *j, int32_t candidate, struct fi
 
 static bool is_only_primary(const struct judge *j, int32_t candidate, struct finding *f)
 {
+    if (j->is_detached && candidate != j->primary && j->r->has_led && j->r->copies == 0)
+        return reject(f, false, _("would be a second primary next to %s"),
+                      core_node_of(j->core, j->primary)->name);
     for (int32_t i = j->first; i < j->end; i++) {
         bool is_old = i == j->primary;
         if (i != candidate && position_of(j, i)->role == POSITION_PRIMARY &&
@@ -328,7 +328,8 @@ void promotion_choose(const struct core *core, const struct replication *r,
                       .first = s->member_first,
                       .end = s->member_first + s->member_count,
                       .primary = replication_primary(core, r),
-                      .has_final = promotion_has_final(core, r)};
+                      .has_final = promotion_has_final(core, r),
+                      .is_detached = detach_is_relied_on(core, r)};
     struct promotion acceptable = {.member = NONE};
     char reasons[LINE_SIZE] = "";
     j.is_live = s->phase == PHASE_STEADY && s->active != NONE &&

@@ -31,8 +31,10 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
     struct decision d = {.wake_ms = NEVER_MS};
-    bool is_of_move = replication_replica(core, r, member)->rejoin_tries == 0 &&
-                      core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS;
+    const struct replica *replica = replication_replica(core, r, member);
+    bool is_of_move =
+        replica->rejoin_tries == 0 &&
+        (replica->link >= LINK_UNKNOWN || core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS);
     if (r->lost.is_known || data_hold_spares(core, member)) /* It may have the only copy. */
         return false;
     if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
@@ -69,6 +71,7 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
         return false;
     }
     replica->rejoin_ms = 0; /* a promotion in the meantime sets it again */
+    replica->link = LINK_ATTACHED;
     core_change_member(core, m)->order = core->index;
     m->step = STEP_REJOINING;
     m->wake_ms = core->at_ms + (int64_t)r->rejoin_timeout_ms + ORDER_SLACK_MS;
@@ -127,6 +130,11 @@ bool rejoin_advance(struct core *core, int32_t member, struct effects *effects)
 void rejoin_outcome(struct core *core, int32_t member, const struct fact *f,
                     struct effects *effects)
 {
+    char name[ID_SIZE];
     const char *why = f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result);
     end_rejoin(core, member, f->outcome.result == RESULT_DONE ? NULL : why, effects);
+    if (core->rules >= RULES_ISOLATION && f->outcome.result == RESULT_DONE &&
+        f->outcome.text[0] != '\0')
+        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
+                    "the rejoin %s", f->outcome.text);
 }

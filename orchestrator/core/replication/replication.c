@@ -311,6 +311,8 @@ static void apply_member(struct core *core, struct replication *r, const struct 
         return;
     struct replica *replica = replication_replica(core, r, member);
     store_position(core, replica, report);
+    if (core->rules >= RULES_ISOLATION && replica->position.is_known)
+        replica->boots_as_standby = position_boots_as_standby(report->position);
     if (member != s->active)
         return;
     r->is_unwatched &= !replica->position.is_known;
@@ -367,6 +369,7 @@ void replication_note_promotion(struct core *core, int32_t service)
         struct replica *replica = replication_replica(core, r, i);
         replica->rejoin_ms = i == s->target || is_adopted ? 0 : core->at_ms;
         replica->rejoin_tries = 0;
+        replica->link = LINK_ATTACHED;
     }
     if (position->role == POSITION_STANDBY)
         position->role = POSITION_ANY_ROLE;
@@ -383,12 +386,21 @@ void replication_note_promotion(struct core *core, int32_t service)
     r->seen_ms = r->promoted_ms = core->at_ms;
     r->is_outdated = r->is_undated = r->has_led = r->is_unwatched = false;
     r->copies = 0;
+    r->detaching = DETACHING_UNUSED;
     if (is_adopted && core->rules >= RULES_DATA)
         note_copies(r, position);
     forget_errant(core, r);
 }
 
 /* ---------------------------------------------------------------- questions */
+
+int32_t replication_count_copies(const struct replication *r)
+{
+    uint32_t copies = r->has_led                ? r->copies
+                      : r->seen.has_synchronous ? r->seen.synchronous
+                                                : r->synchronous;
+    return (int32_t)(copies < r->synchronous ? copies : r->synchronous);
+}
 
 bool replication_drop_errant(const struct core *core, const struct replication *r, int32_t member,
                              struct position *position)

@@ -5,6 +5,11 @@
 #include "orchestrator/core/replication/position.h"
 #include "orchestrator/core/rules/rule_trace.h"
 
+/* How far has a standby come with detach.h since its last rejoin? */
+enum replica_link { LINK_ATTACHED, LINK_DUE, LINK_UNKNOWN, LINK_DETACHED };
+
+enum detaching { DETACHING_UNUSED, DETACHING_OPEN, DETACHING_DONE };
+
 struct replica { /* the data of one member */
     struct position position;
     char problem[TEXT_SIZE]; /* why the position is unknown */
@@ -12,6 +17,8 @@ struct replica { /* the data of one member */
     uint32_t rejoin_tries;   /* that failed in a row */
     int64_t rejoined_ms;     /* when a rejoin last succeeded */
     bool is_stalled;         /* it lagged in the previous report, and has not advanced since */
+    bool boots_as_standby;   /* Its last known position said so. */
+    uint8_t link;            /* enum replica_link */
     struct position errant;  /* where it has writes of its own: position_find_surplus */
     char setup[LINE_SIZE];   /* what replication.verify has found; "": nothing */
 };
@@ -23,7 +30,7 @@ struct replication { /* of one service; ordered by service */
         uint64_t max_lag;
         uint32_t synchronous; /* standbys that have each acknowledged write */
         uint32_t interval_ms, position_timeout_ms, catch_up_ms;
-        uint32_t rejoin_timeout_ms; /* 0: there is no such command */
+        uint32_t rejoin_timeout_ms, detach_timeout_ms; /* 0: there is no such command */
     });
     STRUCT_GROUP(state, {
         bool is_reported;      /* positions were asked for at least once */
@@ -43,6 +50,8 @@ struct replication { /* of one service; ordered by service */
         bool had_rival; /* a dropped history has served the old primary, which has yet to rejoin */
         bool is_unwatched; /* another history may have served the primary since it was last read */
         int64_t retry_ms;  /* a planned move failed: there is no automatic one before this time */
+        uint8_t detaching; /* enum detaching, until the next promotion */
+        int64_t detach_again_ms; /* That has failed, and is not tried before this time. */
         /* of the open move */
         bool is_planned;   /* the old member worked when it began */
         bool is_pinned;    /* no other target will do */
@@ -66,6 +75,9 @@ struct replica *replication_replica(const struct core *core, const struct replic
 /* The member whose writes count: the active one, or the last that was. NONE: there never was one.
  */
 int32_t replication_primary(const struct core *core, const struct replication *r);
+
+/* So many standbys are known to have each write that the primary has acknowledged. */
+int32_t replication_count_copies(const struct replication *r);
 
 void replication_apply(struct core *core, const struct fact *f, struct effects *effects);
 

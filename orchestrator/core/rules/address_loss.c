@@ -2,6 +2,7 @@
 
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
 
@@ -17,6 +18,10 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
             !partners_keep(core, core_vip(core, i)) &&
             vip_patience_ms(core, core_vip(core, i)) > patience_ms)
             patience_ms = vip_patience_ms(core, core_vip(core, i));
+    const struct vip *role = role_lease_of(core, s);
+    if (patience_ms == 0 && role != NULL && role->role.arming >= ARMING_DONE &&
+        !partners_keep(core, role))
+        patience_ms = vip_patience_ms(core, role);
     if (node->fence == FENCE_DONE)
         return true;
     if (node->keeping >= KEEPING_YES && s->vips != NONE && patience_ms == 0)

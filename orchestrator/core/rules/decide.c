@@ -7,7 +7,9 @@
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/recovery/activity.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/promotion.h"
@@ -291,7 +293,8 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
     bool belongs = !node->in_maintenance && !shutdown_has_begun(node) &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
                    decide_ties_are_met(core, service);
-    bool can_be_off = node->reach == REACH_DOWN && fence_can(core, active->node);
+    bool can_be_off = node->reach == REACH_DOWN &&
+                      (fence_can(core, active->node) || isolation_is_possible(core, s->active, d));
     if ((works && belongs) || node->fence == FENCE_DONE || can_be_off)
         return false;
     if (node->reach != REACH_UP)
@@ -376,6 +379,24 @@ static bool decide_promote_again(const struct core *core, int32_t service, struc
     return true;
 }
 
+/* Rule 52. The member is not to blame for the lapse, so it goes on unless its stop fails. */
+static bool decide_expired(const struct core *core, int32_t service, struct rule_trace *trace,
+                           struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const char *why = _("its node has stopped it, because the lease of its role expired");
+    if (!role_lease_has_expired(core, s->active) ||
+        core_node_of(core, s->active)->reach != REACH_UP)
+        return false;
+    if (!decide_is_allowed(core, service, trace, d))
+        return true;
+    if (core_member_more(core, core_member(core, s->active))->failed_stops > 0)
+        decide_failover(core, service, RULE_MOVE, why, trace, d);
+    if (!d->acts && d->rule != RULE_WAITING && has_turn(core, s, s->active, trace, d))
+        decide_move(core, trace, d, RULE_ROLE_LEASE, s->active, why);
+    return true;
+}
+
 /* Nothing is under way, and it has an active member. */
 static void decide_active(const struct core *core, int32_t service, struct rule_trace *trace,
                           struct decision *d)
@@ -384,7 +405,8 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     const struct member *active = core_member(core, s->active);
     const struct node *node = core_node(core, active->node);
     char text[TEXT_SIZE];
-    if (decide_is_held(core, active->node, service, trace, d))
+    if (decide_is_held(core, active->node, service, trace, d) ||
+        decide_expired(core, service, trace, d))
         return;
     bool is_gone = core->rules >= RULES_SAFE && address_loss_is_certain(core, service, NULL, d);
     bool is_drained = node->in_maintenance || shutdown_drains(core, node);

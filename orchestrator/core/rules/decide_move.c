@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
@@ -30,12 +31,13 @@ void decide_move(const struct core *core, struct rule_trace *trace, struct decis
 
 /* What may go on where it is active, on a node that cannot be asked: "run", "answer"; NULL: nothing
  * does. */
-static const char *what_goes_on(const struct core *core, int32_t service)
+static const char *what_goes_on(const struct core *core, int32_t service, struct decision *d)
 {
     const struct service *s = core_service(core, service);
-    bool may_run = service_has_stop(s) && s->fencing != FENCING_NONE;
     if (core_node(core, core_member(core, s->active)->node)->reach != REACH_DOWN)
         return NULL;
+    bool may_run = service_has_stop(s) && s->fencing != FENCING_NONE &&
+                   !isolation_is_possible(core, s->active, d);
     return may_run                            ? C_("it may still", "run")
            : vip_any_is_strict(core, service) ? C_("it may still", "answer")
                                               : NULL;
@@ -47,7 +49,11 @@ bool decide_can_leave(const struct core *core, int32_t service, struct rule_trac
 {
     const struct service *s = core_service(core, service);
     int32_t i = core_member(core, s->active)->node;
-    const char *what = what_goes_on(core, service);
+    const char *what = what_goes_on(core, service, d);
+    if (what != NULL && isolation_is_configured(core, service) &&
+        isolation_find_flaw(core, s->active) != NULL)
+        rule_pass(trace, RULE_STOP_FAILED, "%s cannot be isolated: %s", core_node(core, i)->name,
+                  isolation_find_flaw(core, s->active));
     if (what != NULL)
         return fence_frees(core, i, s, what, trace, d);
     if (foreign_address_settles(core, service, RULE_STOP_FAILED, trace, d))
@@ -67,7 +73,7 @@ bool decide_can_leave(const struct core *core, int32_t service, struct rule_trac
 
 bool decide_is_stuck(const struct core *core, int32_t service)
 {
-    return what_goes_on(core, service) != NULL &&
+    return what_goes_on(core, service, NULL) != NULL &&
            !fence_can(core, core_member(core, core_service(core, service)->active)->node);
 }
 

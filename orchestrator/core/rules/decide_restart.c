@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -65,6 +66,8 @@ const char *decide_restart_obstacle(const struct core *core, int32_t member, str
         return _("no restart command is configured");
     if (s->phase != PHASE_STEADY)
         return _("the service is being moved");
+    if (role_lease_has_expired(core, member))
+        return _("the lease of its role has expired");
     if (s->run == RUN_ACTIVE && s->active != member)
         return _("it runs on the active member only");
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->active == member;

@@ -107,8 +107,9 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
                       unready);
     return m->step == STEP_IDLE ||
            refuse(reason,
-                  m->step == STEP_REJOINING ? N_("it is rejoining on %s")
-                                            : N_("it is being restarted on %s"),
+                  m->step == STEP_REJOINING   ? N_("it is rejoining on %s")
+                  : m->step == STEP_DETACHING ? N_("it is being detached on %s")
+                                              : N_("it is being restarted on %s"),
                   node->name);
 }
 

@@ -133,8 +133,9 @@ static bool is_between_primaries(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++) {
         enum phase phase = core_service(core, i)->phase;
-        if (service_has_data(core, i) && (phase == PHASE_RELEASING || phase == PHASE_COMPARING ||
-                                          phase == PHASE_ACQUIRING_FIRST))
+        if (service_has_data(core, i) &&
+            (phase == PHASE_RELEASING || phase == PHASE_COMPARING || phase == PHASE_ISOLATING ||
+             phase == PHASE_ARMING || phase == PHASE_ACQUIRING_FIRST))
             return true;
     }
     return false;

@@ -4,6 +4,7 @@
 #include "orchestrator/core/core.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/partners.h"
@@ -320,6 +321,8 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
             to->service = NONE;
             to->site = NO_SITE;
             to->is_retired = true;
+            to->role_grace_ms = 0;
+            to->role = (struct role){.dismisses = lease_is_role(to->address)};
             if (to->phase != VIP_RELEASING || from->is_foreign) { /* asked once more */
                 to->phase = VIP_RELEASING;
                 to->order = fresh->index;
@@ -418,7 +421,7 @@ static bool has_same_layout(const struct core *fresh, const struct core *old,
         if (find_same_vip(fresh, old, core_vip(old, i)) == NONE)
             return false;
     for (int32_t i = 0; i < core_vip_count(fresh); i++)
-        vips -= core_vip(fresh, i)->service == service;
+        vips -= core_vip(fresh, i)->service == service && core_vip(fresh, i)->role_grace_ms == 0;
     return vips == 0;
 }
 
@@ -467,12 +470,28 @@ static void carry_cluster(struct core *fresh, const struct core *old)
     }
 }
 
+static bool uses_isolation(const struct core *core)
+{
+    bool is_used = false;
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        is_used |= core_service(core, i)->fencing == FENCING_LEASE;
+    for (uint32_t i = 0; i < core->shape.replications; i++)
+        is_used |= replication_at(core, i)->detach_timeout_ms > 0;
+    return is_used;
+}
+
 /* Controllers of the earlier rules refuse one address on two links, and ignore replication. */
 static bool is_for_rules(const struct core *fresh, const struct core *old, char *refusal)
 {
     if (old->rules < RULES_SITES && fresh->sites.count > 0 && old->sites.count == 0) {
         text_copy(refusal, LINE_SIZE,
                   "sites can be configured once all controllers have this version");
+        return false;
+    }
+    if (old->rules < RULES_ISOLATION && uses_isolation(fresh) && !uses_isolation(old)) {
+        text_copy(refusal, LINE_SIZE,
+                  "detach and fencing = \"lease\" can be configured once all controllers have this "
+                  "version");
         return false;
     }
     if (old->rules < RULES_DISCOVERY && fresh->has_sources && !old->has_sources) {

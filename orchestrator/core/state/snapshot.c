@@ -174,7 +174,7 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &m->is_known);
     visit_time(v, &m->since_ms);
     visit_gone_text(v);
-    visit_u8(v, &m->step, STEP_CLEARING + 1);
+    visit_u8(v, &m->step, STEP_DETACHING + 1);
     visit_u64(v, &more.order);
     int64_t deadline_ms = m->step == STEP_IDLE ? NEVER_MS : m->wake_ms;
     visit_deadline(v, &deadline_ms);

@@ -1,4 +1,5 @@
 /* The state of the rules that ask whether an action can help. Few objects have any. */
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/snapshot_visit.h"
@@ -127,6 +128,49 @@ static void visit_parting(struct visit *v, struct core *core)
     }
 }
 
+static void visit_role(struct visit *v, struct vip *vip)
+{
+    struct role *role = &vip->role;
+    visit_u64(v, &role->order);
+    visit_u64(v, &role->term);
+    visit_u64(v, &role->boot);
+    visit_time(v, &role->due_ms);
+    visit_u32(v, &role->grace_ms);
+    visit_u8(v, &role->arming, ARMING_EXPIRED + 1);
+    visit_bool(v, &role->had_program);
+    visit_bool(v, &role->is_open);
+    visit_bool(v, &role->is_stopping);
+    visit_bool(v, &role->dismisses);
+    visit_text(v, role->failure, sizeof(role->failure));
+    v->failed |= role->is_open && (vip->holder == NONE || vip->service == NONE);
+}
+
+static void visit_detaching(struct visit *v, struct core *core, struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    visit_u8(v, &r->detaching, DETACHING_DONE + 1);
+    visit_time(v, &r->detach_again_ms);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        visit_u8(v, &replication_replica(core, r, i)->link, LINK_DETACHED + 1);
+        visit_bool(v, &replication_replica(core, r, i)->boots_as_standby);
+    }
+}
+
+static void visit_isolation(struct visit *v, struct core *core)
+{
+    for (int32_t i = 0; i < core_vip_count(core) && !v->failed; i++)
+        if (lease_is_role(core_vip(core, i)->address))
+            visit_role(v, core_vip(core, i));
+    for (uint32_t i = 0; i < core->shape.replications; i++)
+        visit_detaching(v, core, replication_at(core, i));
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        bool is_isolated = core_service_more(core, core_service(core, i))->is_isolated;
+        visit_bool(v, &is_isolated);
+        if (v->mode == VISIT_READ && is_isolated)
+            core_change_service(core, core_service(core, i))->is_isolated = true;
+    }
+}
+
 struct visit snapshot_visit_restraint(struct visit v, struct core *core)
 {
     for (int32_t i = 0; i < core_member_count(core); i++)
@@ -144,5 +188,6 @@ struct visit snapshot_visit_restraint(struct visit v, struct core *core)
     visit_parting(&v, core);
     for (int32_t i = 0; i < core_service_count(core); i++)
         visit_cutover(&v, core, i);
+    visit_isolation(&v, core);
     return v;
 }

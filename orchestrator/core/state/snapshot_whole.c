@@ -29,9 +29,11 @@ static bool is_service_whole(const struct core *core, const struct service *s)
     case PHASE_RELEASING:
         return !has_deadline;
     case PHASE_FENCING:
+    case PHASE_ISOLATING:
         return !has_deadline && s->from != NONE;
     case PHASE_PREPARING:
     case PHASE_COMPARING:
+    case PHASE_ARMING:
     case PHASE_ACQUIRING_FIRST:
         return has_deadline && s->target != NONE;
     case PHASE_CLEARING:

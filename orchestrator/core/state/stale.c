@@ -178,6 +178,10 @@ void stale_link(struct core *core)
         vip->checks = vip->next = NONE;
         if (vip->service == NONE)
             continue;
+        if (vip->role_grace_ms != 0) {
+            core_change_service(core, core_service(core, vip->service))->role_vip = i + 1;
+            continue;
+        }
         vip->next = core_service(core, vip->service)->vips;
         core_service(core, vip->service)->vips = i;
     }

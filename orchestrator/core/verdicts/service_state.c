@@ -27,7 +27,7 @@ static bool is_unexplored(const struct core *core, int32_t service)
         return true;
     if (core->rules < RULES_PROBE || s->verdict != STATE_UNKNOWN || s->from != NONE)
         return false;
-    if (s->phase == PHASE_COMPARING ||
+    if (s->phase == PHASE_COMPARING || s->phase == PHASE_ARMING ||
         (s->is_observed && s->rule == RULE_NO_CANDIDATE && is_unmeasured(core, s)))
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)

@@ -89,7 +89,8 @@ static uint32_t choose_vip(struct probe *probe, const Ephor__Policy *policy, con
 {
     uint32_t chosen = (uint32_t)policy->n_vips, count = 0;
     for (uint32_t i = 0; i < policy->n_vips; i++) {
-        if (strcmp(policy->services[policy->vips[i]->service]->name, service) != 0)
+        if (strcmp(policy->services[policy->vips[i]->service]->name, service) != 0 ||
+            policy->vips[i]->role != NULL)
             continue;
         count++;
         if (policy->vips[i]->site[0] != '\0' && strcmp(policy->vips[i]->site, site) != 0)

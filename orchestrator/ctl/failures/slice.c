@@ -1,5 +1,6 @@
 #include "orchestrator/ctl/failures/slice.h"
 
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
@@ -170,6 +171,7 @@ static struct core_shape shape_of(const struct slice *slice)
             shape.vips++;
         }
     for (int32_t i = 0; i < slice->services.count; i++) {
+        shape.vips += role_lease_of(whole, core_service(whole, slice->services.whole[i])) != NULL;
         if (replication_of(whole, slice->services.whole[i]) == NULL)
             continue;
         shape.replications++;
@@ -272,6 +274,22 @@ static void copy_service_more(const struct slice *slice, const struct service_mo
     to->better = local_of(&slice->members, from->better);
 }
 
+static void copy_vip(struct copier *c, const struct vip *from, int32_t service)
+{
+    const struct slice *slice = c->slice;
+    struct vip *vip = core_vip(slice->core, c->vips);
+    memcpy(vip, from, sizeof(*vip));
+    vip->service = service;
+    vip->holder = local_of(&slice->nodes, vip->holder);
+    vip->partner_count = 0;
+    for (uint8_t k = 0; k < from->partner_count; k++) {
+        int32_t partner = local_of(&slice->nodes, from->partners[k]);
+        if (partner != NONE) /* It may have left the service. */
+            vip->partners[vip->partner_count++] = partner;
+    }
+    copy_checks(c, vip->checks, c->vips++);
+}
+
 static void copy_service(struct copier *c, int32_t i)
 {
     const struct slice *slice = c->slice;
@@ -289,19 +307,10 @@ static void copy_service(struct copier *c, int32_t i)
     if (from->has_more)
         copy_service_more(slice, core_service_more(slice->whole, from),
                           core_change_service(core, to));
-    for (int32_t v = from->vips; v != NONE; v = core_vip(slice->whole, v)->next) {
-        struct vip *vip = core_vip(core, c->vips);
-        memcpy(vip, core_vip(slice->whole, v), sizeof(*vip));
-        vip->service = i;
-        vip->holder = local_of(&slice->nodes, vip->holder);
-        vip->partner_count = 0;
-        for (uint8_t k = 0; k < core_vip(slice->whole, v)->partner_count; k++) {
-            int32_t partner = local_of(&slice->nodes, core_vip(slice->whole, v)->partners[k]);
-            if (partner != NONE) /* It may have left the service. */
-                vip->partners[vip->partner_count++] = partner;
-        }
-        copy_checks(c, vip->checks, c->vips++);
-    }
+    for (int32_t v = from->vips; v != NONE; v = core_vip(slice->whole, v)->next)
+        copy_vip(c, core_vip(slice->whole, v), i);
+    if (role_lease_of(slice->whole, from) != NULL)
+        copy_vip(c, role_lease_of(slice->whole, from), i);
 }
 
 static void copy_replications(const struct slice *slice)

@@ -229,6 +229,7 @@ static void fill_vips(const Ephor__Policy *p, struct core *core)
         to->load = p->vips[i]->load > 0 ? p->vips[i]->load : 1;
         to->partnered_lease_ms = p->vips[i]->partnered_lease_ms;
         to->has_no_promises = p->vips[i]->no_promises;
+        to->role_grace_ms = p->vips[i]->role == NULL ? 0 : p->vips[i]->role->grace_ms;
         to->is_kept = p->vips[i]->keep;
         to->has_provider = p->vips[i]->provider != NULL;
         fill_provider(p->vips[i], core, core_service(core, to->service));

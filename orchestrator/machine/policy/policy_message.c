@@ -2,6 +2,7 @@
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include "orchestrator/base/ip_network.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/port_limits.h"
 #include "orchestrator/machine/discovery/graft.h"
@@ -288,7 +289,7 @@ static int check_service(const Ephor__Service *s, struct errbuf *e)
     if (s->restart_budget > BUDGET_MAX || s->moves_max > BUDGET_MAX || s->flaps_max > BUDGET_MAX ||
         s->site_moves_max > BUDGET_MAX)
         return err_set(e, ERR_INVALID, "service %s: budgets end at %d", s->name, BUDGET_MAX);
-    if ((unsigned)s->fencing > EPHOR__FENCING__FENCING_NONE)
+    if ((unsigned)s->fencing > EPHOR__FENCING__FENCING_LEASE)
         return err_set(e, ERR_INVALID, "service %s: its fencing mode is unknown", s->name);
     return ERR_OK;
 }
@@ -400,11 +401,22 @@ static bool are_ports_valid(const Ephor__VipPorts *ports)
     return is_valid;
 }
 
+static bool is_role_valid(const Ephor__Vip *v)
+{
+    const Ephor__RoleLease *role = v->role;
+    return lease_is_role(v->address) && lease_is_marker(v->interface) && !v->keep &&
+           role->grace_ms > 0 && role->stop != NULL && role->stop->n_argv > 0 &&
+           role->n_ports <= GUARDED_PORTS_MAX &&
+           (role->watchdog[0] == '\0' ? role->n_ports > 0 : lease_is_watchdog(role->watchdog));
+}
+
 static int check_vip(const struct packed_policy *p, const Ephor__Vip *v, struct errbuf *e)
 {
     const Ephor__Provider *provider = v->provider;
     if (check_name("VIP", v->name, NAME_SIZE, e) != ERR_OK)
         return ERR_INVALID;
+    if (v->role == NULL ? lease_is_role(v->address) : !is_role_valid(v))
+        return err_set(e, ERR_INVALID, "the leased role %s is not valid", v->name);
     if (v->ports != NULL && !are_ports_valid(v->ports))
         return err_set(e, ERR_INVALID, "the ports of VIP %s are not valid", v->name);
     if (v->service >= p->services || strlen(v->address) >= ADDRESS_SIZE ||

@@ -55,6 +55,7 @@ void policy_replication_fill(const Ephor__Policy *policy, struct core *core)
         to->position_timeout_ms = from->position->timeout_ms;
         to->catch_up_ms = from->catch_up_ms;
         to->rejoin_timeout_ms = has_command(from->rejoin) ? from->rejoin->timeout_ms : 0;
+        to->detach_timeout_ms = has_command(from->detach) ? from->detach->timeout_ms : 0;
         replicas += (int32_t)from->members;
     }
 }

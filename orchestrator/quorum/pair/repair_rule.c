@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/pair/repair_rule.h"
 
 #include "orchestrator/base/lease_name.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
@@ -110,8 +111,10 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
         return false;
     const struct member *m = core_member(core, check->target);
     const struct service *s = core_service(core, m->service);
-    /* Only a leader compares the data of a primary, and starts services in their order. */
-    if (has_roles(core, m->service) || (s->is_tied && has_data(core, m->service)))
+    /* Only a leader compares the data of a primary, arms a node, and starts services in their
+     * order. */
+    if (has_roles(core, m->service) || role_lease_of(core, s) != NULL ||
+        (s->is_tied && has_data(core, m->service)))
         return false;
     if (instances_find_rival(core, check->target, NULL, &(struct decision){0}) != RIVAL_NONE)
         return false;

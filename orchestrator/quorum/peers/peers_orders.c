@@ -54,6 +54,8 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
     case ORDER_CUTOVER:
     case ORDER_POSITIONS:
     case ORDER_REJOIN:
+    case ORDER_DETACH:
+    case ORDER_ARM:
     case ORDER_KIND_COUNT:
         break;
     }
@@ -67,13 +69,8 @@ static bool is_active_there(const struct order_list *list, const struct order *o
     return active != NONE && core_member(core, active)->node == order->node;
 }
 
-static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
+static void fill_action(const Ephor__Action *action, Ephor__Order *to)
 {
-    Ephor__Service *service = machine_service(quorum_newest(list->quorum), order->service);
-    list->orders[list->count - 1].service = service;
-    list->is_cut |= service == NULL;
-    const Ephor__Action *action =
-        service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
     if (action == NULL)
         return;
     to->argv = action->argv;
@@ -81,6 +78,27 @@ static void fill_command(struct order_list *list, const struct order *order, Eph
     to->params = action->params;
     to->n_params = action->n_params;
     to->timeout_ms = action->timeout_ms;
+}
+
+static void fill_arm(const struct machine *machine, const struct order *order, Ephor__Order *to)
+{
+    const struct service *s = core_service(machine->core, order->service);
+    const Ephor__Vip *vip =
+        machine->policy->vips[core_service_more(machine->core, s)->role_vip - 1];
+    to->address = vip->address;
+    to->interface = vip->interface;
+    to->role = vip->role;
+    fill_action(vip->role->stop, to);
+}
+
+static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    Ephor__Service *service = machine_service(quorum_newest(list->quorum), order->service);
+    list->orders[list->count - 1].service = service;
+    list->is_cut |= service == NULL;
+    const Ephor__Action *action =
+        service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
+    fill_action(action, to);
 }
 
 /* Its command, then the name and the address of the primary's node. */
@@ -218,6 +236,7 @@ static void add_order(void *data, const struct order *order)
         to->lease_ms = vip->granted_lease_ms;
         to->guarded = vip->is_guarded;
         to->short_lease_ms = order->kind == ORDER_HOLD ? profile_short_lease_ms(core, vip) : 0;
+        to->dismisses = order->kind == ORDER_RELEASE && vip->role.dismisses;
         to->serves = order->serves;
         to->wait_ms = vip->wait_ms;
         to->keep = order->kind == ORDER_HOLD && vip->granted_lease_ms == 0;
@@ -242,6 +261,13 @@ static void add_order(void *data, const struct order *order)
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
     if (order->kind == ORDER_FENCE)
         fill_fence(list, order, to);
+    else if (order->kind == ORDER_ARM)
+        fill_arm(quorum_newest(list->quorum), order, to);
+    else if (order->kind == ORDER_DETACH)
+        fill_action(
+            policy_replication_of(quorum_newest(list->quorum)->policy, (size_t)order->service)
+                ->detach,
+            to);
     else if (order->kind == ORDER_REJOIN)
         fill_rejoin(list, order, to);
     else

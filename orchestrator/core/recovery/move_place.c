@@ -1,0 +1,59 @@
+#include "orchestrator/core/recovery/move_place.h"
+
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/state/stale.h"
+
+void move_look_around(struct core *core, int32_t member)
+{
+    if (member != NONE)
+        stale_shared(core, core_member(core, member)->node, core_member(core, member)->service);
+}
+
+void move_set_active(struct core *core, struct service *s, int32_t member)
+{
+    const int32_t members[] = {s->active, member};
+    int64_t falls_ms[2] = {0};
+    for (int i = 0; i < 2; i++) {
+        move_look_around(core, members[i]);
+        falls_ms[i] = members[i] == NONE ? 0 : common_cause_fall_ms(core, members[i]);
+    }
+    s->active = member;
+    for (int i = 0; i < 2; i++)
+        if (members[i] != NONE) /* what is not active does not count as failed */
+            common_cause_changed(core, members[i], falls_ms[i]);
+}
+
+void move_forget_better(struct core *core, struct service *s)
+{
+    if (core_service_more(core, s)->better == NONE)
+        return;
+    core_change_service(core, s)->better = NONE;
+    core_change_service(core, s)->better_since_ms = 0;
+}
+
+void move_observe(struct core *core, int32_t service)
+{
+    struct service *s = core_service(core, service);
+    move_set_active(core, s, s->target);
+    s->is_stop_failed = false;
+    s->placing_ms = 0;
+    move_forget_better(core, s);
+}
+
+void move_adopt(struct core *core, int32_t service, const struct decision *d,
+                struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
+                "%sadopt it on %s: %s (rule %d, %s)", s->is_observed ? "would " : "",
+                core_node_of(core, d->target)->name, d->text, d->rule, rule_name(d->rule));
+    journal_identify(effects, d->rule, "", core_node_of(core, d->target)->name);
+    s->target = d->target;
+    s->cause = (uint8_t)d->rule;
+    unconfirmed_stop_forget(core, d->target);
+    move_observe(core, service);
+    instances_note_placement(core, service, effects);
+}

@@ -1,0 +1,242 @@
+#include "orchestrator/core/recovery/role_lease.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
+
+#include <string.h>
+
+static struct member *member_of(const struct core *core, const struct vip *vip)
+{
+    int32_t member = dependency_member_on(core, vip->service, vip->holder);
+    return member == NONE ? NULL : core_member(core, member);
+}
+
+static int32_t find_place(const struct core *core, const struct service *s)
+{
+    bool is_arriving = s->phase == PHASE_ARMING || s->phase == PHASE_ACQUIRING_FIRST;
+    int32_t member = is_arriving ? s->target : s->active;
+    if (member == NONE || s->is_observed || s->phase == PHASE_ISOLATING ||
+        s->phase == PHASE_RELEASING || s->phase == PHASE_COMPARING)
+        return NONE;
+    return core_member(core, member)->node;
+}
+
+/* ---------------------------------------------------------------- arming */
+
+static bool is_armed(const struct vip *vip)
+{
+    return vip->role.arming == ARMING_DONE || vip->role.arming == ARMING_EXPIRED;
+}
+
+static bool is_released(const struct vip *vip)
+{
+    return vip->phase == VIP_FREE || vip->phase == VIP_RELEASING;
+}
+
+static bool has_node_changed(const struct core *core, const struct vip *vip)
+{
+    const struct node *node = core_node(core, vip->holder);
+    return vip->role.boot != node->boot ||
+           vip->role.had_program != (node->promising != PROMISING_NONE);
+}
+
+static void forget_arming(struct vip *vip)
+{
+    memset(&vip->role, 0, sizeof(vip->role));
+}
+
+/* A new grant or leader may follow a lapse, and a new policy may have other settings. */
+static bool is_arming_due(const struct core *core, const struct vip *vip)
+{
+    const struct role *role = &vip->role;
+    return role->order < vip->order || role->order < core->policy_index ||
+           role->term != core->term || (role->due_ms != 0 && role->due_ms <= core->at_ms);
+}
+
+static void begin_arming(const struct core *core, struct vip *vip)
+{
+    struct role *role = &vip->role;
+    role->is_open = true;
+    role->had_program = core_node(core, vip->holder)->promising != PROMISING_NONE;
+    role->order = core->index;
+    role->term = core->term;
+    role->due_ms = core->at_ms + ROLE_ARM_MS;
+    role->boot = core_node(core, vip->holder)->boot;
+    if (vip->role_grace_ms > role->grace_ms) /* The node may use the old or the new setting. */
+        role->grace_ms = vip->role_grace_ms;
+}
+
+static void arming_failed(const struct core *core, struct vip *vip, const char *why,
+                          struct effects *effects)
+{
+    if (vip->role.arming != ARMING_FAILED)
+        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME,
+                    service_name(core_service(core, vip->service)),
+                    "%s would not stop it when its lease ends (rule %d, %s): %s",
+                    core_node(core, vip->holder)->name, RULE_ROLE_LEASE, rule_name(RULE_ROLE_LEASE),
+                    why);
+    vip->role.arming = ARMING_FAILED;
+    memset(vip->role.failure, 0, sizeof(vip->role.failure));
+    text_copy_words(vip->role.failure, sizeof(vip->role.failure), why);
+}
+
+/* A node that does not answer stays armed if it was. */
+static void end_arming(const struct core *core, struct vip *vip, enum order_result result,
+                       const char *why, struct effects *effects)
+{
+    struct role *role = &vip->role;
+    bool is_confirmed = result == RESULT_DONE || result == RESULT_DECLINED;
+    role->is_open = false;
+    role->due_ms = is_confirmed ? 0 : core->at_ms + ROLE_AGAIN_MS;
+    if (result == RESULT_DONE && role->arming != ARMING_DONE)
+        journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME,
+                    service_name(core_service(core, vip->service)),
+                    "%s will stop it if its lease ends", core_node(core, vip->holder)->name);
+    if (is_confirmed)
+        role->arming = result == RESULT_DONE ? ARMING_DONE : ARMING_EXPIRED;
+    else if (result == RESULT_FAILED || result == RESULT_REFUSED || !is_armed(vip))
+        arming_failed(core, vip, why[0] != '\0' ? why : result_name(result), effects);
+}
+
+bool role_lease_note_arming(struct core *core, const struct service *s, const struct fact *f,
+                            struct effects *effects)
+{
+    struct vip *vip = role_lease_of(core, s);
+    if (vip == NULL || !vip->role.is_open || vip->role.order != f->outcome.order)
+        return false;
+    end_arming(core, vip, f->outcome.result, f->outcome.text, effects);
+    return true;
+}
+
+/* ---------------------------------------------------------------- the lease */
+
+/* The node is to stop the service only where that may still be active. */
+static void release(struct core *core, const struct service *s, struct vip *vip,
+                    struct effects *effects)
+{
+    const struct member *m = member_of(core, vip);
+    bool may_be_active = s->phase == PHASE_ISOLATING ||
+                         (m != NULL && core_member_more(core, m)->unconfirmed_stop_ms != 0);
+    if (s->phase != PHASE_ISOLATING || has_node_changed(core, vip))
+        forget_arming(vip);
+    vip->role.dismisses = s->is_observed || !may_be_active;
+    vip->role.is_open = false;
+    vip->role.due_ms = 0;
+    vip_release(core, vip, effects);
+}
+
+/* A confirmed release is no proof that the warden has acted, and the kernel keeps the ports open
+ * for the rest of the lease. After an expiry, only a stop opens them again. */
+void role_lease_note_release(struct core *core, struct vip *vip, bool has_expired)
+{
+    struct member *m = member_of(core, vip);
+    int64_t wait_ms = (int64_t)vip->role.grace_ms + (has_expired ? 0 : vip->wait_ms);
+    vip->role.due_ms = is_armed(vip) ? core->at_ms + wait_ms + wait_ms / 100 : 0;
+    if (has_expired && m != NULL && core_member_more(core, m)->unconfirmed_stop_ms == 0)
+        core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms;
+}
+
+static bool advance_held(struct core *core, struct vip *vip, struct effects *effects)
+{
+    const struct node *node = core_node(core, vip->holder);
+    const struct role *role = &vip->role;
+    if (role->is_stopping || (role->order != 0 && has_node_changed(core, vip)))
+        forget_arming(vip);
+    else if (role->is_open && core->at_ms >= role->due_ms)
+        end_arming(core, vip, RESULT_UNKNOWN, "no answer in time", effects);
+    else if (vip_wants_regrant(core, vip))
+        vip_grant(core, vip, vip->holder, effects);
+    else if (vip->phase == VIP_LOST && vip_put_back_due_ms(core, vip) <= core->at_ms)
+        vip_put_back(core, vip, effects);
+    else if (vip->phase == VIP_HELD && node->reach == REACH_UP && !role->is_open &&
+             is_arming_due(core, vip))
+        begin_arming(core, vip);
+    else
+        return false;
+    return true;
+}
+
+bool role_lease_advance(struct core *core, const struct service *s, bool is_automatic,
+                        struct effects *effects)
+{
+    struct vip *vip = role_lease_of(core, s);
+    int32_t node = find_place(core, s);
+    bool is_leaving = s->phase == PHASE_STOPPING || s->phase == PHASE_FENCING;
+    /* A released lease proves nothing about what is started afterwards. */
+    if (node != NONE && !is_leaving && is_released(vip))
+        vip->role.arming = ARMING_NONE;
+    if (vip->phase == VIP_RELEASING)
+        return false;
+    if (vip->phase != VIP_FREE && vip->holder != node) {
+        release(core, s, vip, effects);
+        return true;
+    }
+    if (is_leaving) {
+        vip->role.is_stopping = true;
+        vip->role.is_open = false;
+        return false;
+    }
+    if (vip->phase != VIP_FREE)
+        return advance_held(core, vip, effects);
+    if (node == NONE || core_node(core, node)->reach != REACH_UP ||
+        (s->phase == PHASE_STEADY && !is_automatic) || !vip_address_is_free(core, vip))
+        return false;
+    forget_arming(vip);
+    vip_grant(core, vip, node, effects);
+    return true;
+}
+
+int64_t role_lease_next_ms(const struct core *core, const struct service *s)
+{
+    const struct vip *vip = role_lease_of(core, s);
+    if (vip == NULL)
+        return NEVER_MS;
+    int64_t due_ms = vip->phase == VIP_LOST ? vip_put_back_due_ms(core, vip) : vip->role.due_ms;
+    return due_ms > core->at_ms ? due_ms : NEVER_MS;
+}
+
+/* ---------------------------------------------------------------- questions */
+
+bool role_lease_is_settled(const struct core *core, const struct service *s)
+{
+    const struct vip *vip = role_lease_of(core, s);
+    return vip == NULL ||
+           (vip->holder == core_member(core, s->target)->node && vip->phase != VIP_RELEASING &&
+            !vip->role.is_stopping && (vip->role.arming != ARMING_NONE || vip->denied_ms != 0));
+}
+
+static bool is_armed_for(const struct core *core, const struct vip *vip, int32_t member)
+{
+    const struct service *s = core_service(core, vip->service);
+    if (is_released(vip))
+        return is_armed(vip) && s->phase != PHASE_STEADY && s->from == member;
+    return is_armed(vip) && vip->holder == core_member(core, member)->node &&
+           !has_node_changed(core, vip);
+}
+
+const char *role_lease_find_flaw(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct vip *vip = role_lease_of(core, core_service(core, service));
+    const struct replication *r = replication_of(core, service);
+    if (vip != NULL && vip->role.arming == ARMING_FAILED)
+        return vip->role.failure;
+    if (vip == NULL || !is_armed_for(core, vip, member))
+        return _("the node has not confirmed the lease of the role");
+    if (vip_is_strict(core, vip))
+        return _("former members may still extend the lease of the role");
+    if (r != NULL && !replication_replica(core, r, member)->boots_as_standby)
+        return _(
+            "its position lacks boots=standby: update the database script, and run its verify");
+    return NULL;
+}
+
+bool role_lease_is_over(const struct core *core, const struct service *s)
+{
+    const struct vip *vip = role_lease_of(core, s);
+    return vip->phase == VIP_FREE && core->at_ms >= vip->role.due_ms;
+}
