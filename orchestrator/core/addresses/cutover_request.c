@@ -3,7 +3,7 @@
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/recovery/move_place.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"

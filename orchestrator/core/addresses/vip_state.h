@@ -22,7 +22,7 @@ enum publication { /* Has its provider routed it to the holder? */
 
 enum arming { ARMING_NONE, ARMING_FAILED, ARMING_DONE, ARMING_EXPIRED };
 
-struct role {                   /* See recovery/role_lease.h. */
+struct role_state {             /* See recovery/role_lease.h. */
     uint64_t order, term, boot; /* of the newest order to arm the holder */
     int64_t due_ms;    /* its deadline, or the next try; after the release, the end of the role */
     uint32_t grace_ms; /* the longest that the holder may use */
@@ -81,7 +81,7 @@ struct vip {
         int64_t moved_ms; /* its last move alone (spread.h), or the end of being unused (sites.h) */
         int64_t since_ms; /* of the phase */
         uint32_t signs[SIGN_COUNT]; /* These members have reported each cutover_sign, as bits. */
-        struct role role;
+        struct role_state role;
     });
     int32_t checks, next; /* scratch: its first check, the next VIP of the service */
 };

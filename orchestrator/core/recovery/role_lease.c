@@ -52,14 +52,14 @@ static void forget_arming(struct vip *vip)
 /* A new grant or leader may follow a lapse, and a new policy may have other settings. */
 static bool is_arming_due(const struct core *core, const struct vip *vip)
 {
-    const struct role *role = &vip->role;
+    const struct role_state *role = &vip->role;
     return role->order < vip->order || role->order < core->policy_index ||
            role->term != core->term || (role->due_ms != 0 && role->due_ms <= core->at_ms);
 }
 
 static void begin_arming(const struct core *core, struct vip *vip)
 {
-    struct role *role = &vip->role;
+    struct role_state *role = &vip->role;
     role->is_open = true;
     role->had_program = core_node(core, vip->holder)->promising != PROMISING_NONE;
     role->order = core->index;
@@ -88,7 +88,7 @@ static void arming_failed(const struct core *core, struct vip *vip, const char *
 static void end_arming(const struct core *core, struct vip *vip, enum order_result result,
                        const char *why, struct effects *effects)
 {
-    struct role *role = &vip->role;
+    struct role_state *role = &vip->role;
     bool is_confirmed = result == RESULT_DONE || result == RESULT_DECLINED;
     role->is_open = false;
     role->due_ms = is_confirmed ? 0 : core->at_ms + ROLE_AGAIN_MS;
@@ -143,7 +143,7 @@ void role_lease_note_release(struct core *core, struct vip *vip, bool has_expire
 static bool advance_held(struct core *core, struct vip *vip, struct effects *effects)
 {
     const struct node *node = core_node(core, vip->holder);
-    const struct role *role = &vip->role;
+    const struct role_state *role = &vip->role;
     if (role->is_stopping || (role->order != 0 && has_node_changed(core, vip)))
         forget_arming(vip);
     else if (role->is_open && core->at_ms >= role->due_ms)
@@ -225,6 +225,8 @@ const char *role_lease_find_flaw(const struct core *core, int32_t member)
     const struct replication *r = replication_of(core, service);
     if (vip != NULL && vip->role.arming == ARMING_FAILED)
         return vip->role.failure;
+    if (vip != NULL && vip->denied_ms != 0)
+        return _("the node refuses the lease of the role: see the journal for the reason");
     if (vip == NULL || !is_armed_for(core, vip, member))
         return _("the node has not confirmed the lease of the role");
     if (vip_is_strict(core, vip))

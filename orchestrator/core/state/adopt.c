@@ -322,7 +322,7 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
             to->site = NO_SITE;
             to->is_retired = true;
             to->role_grace_ms = 0;
-            to->role = (struct role){.dismisses = lease_is_role(to->address)};
+            to->role = (struct role_state){.dismisses = lease_is_role(to->address)};
             if (to->phase != VIP_RELEASING || from->is_foreign) { /* asked once more */
                 to->phase = VIP_RELEASING;
                 to->order = fresh->index;

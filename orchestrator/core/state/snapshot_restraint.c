@@ -130,7 +130,7 @@ static void visit_parting(struct visit *v, struct core *core)
 
 static void visit_role(struct visit *v, struct vip *vip)
 {
-    struct role *role = &vip->role;
+    struct role_state *role = &vip->role;
     visit_u64(v, &role->order);
     visit_u64(v, &role->term);
     visit_u64(v, &role->boot);
