@@ -80,6 +80,7 @@ FAST_UNITS = \
 	test_hours \
 	test_import_contacts \
 	test_import_nagios \
+	test_isolation \
 	test_known_hosts \
 	test_known_names \
 	test_late_rejoin \
@@ -228,7 +229,7 @@ EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
 FAST_TESTS += tests/leases/test_script_guards.sh
 FAST_TESTS += tests/recovery/test_handover.sh
-FAST_TESTS += tests/databases/test_may_discard.sh
+FAST_TESTS += tests/databases/test_may_discard.sh tests/databases/test_settings.py
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale
 if !SANITIZE # A sanitizer has a heap of its own.
@@ -348,6 +349,7 @@ test_http_server_SOURCES = tests/unit/test_http_server.c
 test_https_SOURCES = tests/unit/test_https.c
 test_import_contacts_SOURCES = tests/unit/test_import_contacts.c $(IMPORT_NAGIOS)
 test_import_nagios_SOURCES = tests/unit/test_import_nagios.c $(IMPORT_NAGIOS)
+test_isolation_SOURCES = tests/databases/test_isolation.c
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
 test_known_names_SOURCES = tests/names/test_known_names.c
 test_late_rejoin_SOURCES = tests/databases/test_late_rejoin.c

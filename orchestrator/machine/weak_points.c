@@ -3,9 +3,13 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/recovery/isolation.h"
+#include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/controller_hosts.h"
+#include "orchestrator/machine/policy/policy_replication.h"
 
 #include <string.h>
 
@@ -30,10 +34,10 @@ static void append(struct names *names, const char *separator, const char *name)
                 name);
 }
 
-static void add_service(struct names *names, const struct service *s)
+static void add_service(struct names *names, const char *name)
 {
     if (names->count++ < NAMED_MAX)
-        append(names, ", ", service_name(s));
+        append(names, ", ", name);
 }
 
 static const char *end_services(struct names *names)
@@ -96,7 +100,8 @@ static const struct vip *find_unpromised(const struct core *core, const struct s
         if (has_lease(core_vip(core, i)) && !partners_would_keep(core, core_vip(core, i)) &&
             !site_vip_is_unused(core, core_vip(core, i)))
             return core_vip(core, i);
-    return NULL;
+    const struct vip *role = role_lease_of(core, s);
+    return role != NULL && has_lease(role) && !partners_would_keep(core, role) ? role : NULL;
 }
 
 static bool is_needed(const struct vip *vip, int32_t node)
@@ -151,7 +156,7 @@ static bool find_leases(const struct core *core, const struct needed *needed, co
         const struct service *s = core_service(core, i);
         const struct vip *vip = s->is_observed ? NULL : find_unpromised(core, s);
         if (vip != NULL)
-            add_service(&services, s);
+            add_service(&services, service_name(s));
         first = first != NULL ? first : vip;
     }
     if (first == NULL)
@@ -196,7 +201,7 @@ static bool find_hosts(const struct core *core, const struct needed *needed,
         const struct service *s = core_service(core, i);
         uint32_t places = s->is_observed ? 0 : find_hosting_partners(core, s, needed);
         if (places != 0)
-            add_service(&services, s);
+            add_service(&services, service_name(s));
         all |= places;
     }
     for (uint32_t c = 0; c < needed->count; c++)
@@ -222,7 +227,7 @@ static bool find_strict_gateway(const struct core *core, const Ephor__RollCluste
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
         if (!s->is_observed && s->vips != NONE && has_lease(core_vip(core, s->vips)))
-            add_service(&services, s);
+            add_service(&services, service_name(s));
     }
     point->services = services.count;
     text_format(point->text, sizeof(point->text),
@@ -230,6 +235,130 @@ static bool find_strict_gateway(const struct core *core, const Ephor__RollCluste
                   "strict; 'ephorctl cluster tie-breaker GATEWAY' changes that"),
                 end_services(&services));
     return services.count > 0;
+}
+
+/* ---------------------------------------------------------------- services that wait for a person
+ */
+
+struct exposure {   /* What follows if a service loses a node that has no fence device? */
+    bool is_strict; /* Its addresses need a confirmed release. */
+    bool needs_stop;
+    bool is_synchronous;
+};
+
+struct waiting { /* The node and the reason are those of the first service. */
+    struct names services;
+    const char *node, *reason;
+};
+
+/* Returns NULL if the service moves by itself. */
+static const char *find_remedy(struct exposure exposure)
+{
+    if (exposure.is_strict)
+        return _("give the node a fence device, or do without lease = \"keep\" and fencing = "
+                 "\"required\"");
+    if (!exposure.needs_stop)
+        return NULL;
+    return exposure.is_synchronous ? _("set replication.detach, or give the node a fence device")
+                                   : _("set fencing = \"lease\", or give the node a fence device");
+}
+
+static void add_waiting(struct waiting *waiting, const char *service, const char *node,
+                        const char *reason)
+{
+    if (reason == NULL)
+        return;
+    if (waiting->services.count == 0) {
+        waiting->node = node;
+        waiting->reason = reason;
+    }
+    add_service(&waiting->services, service);
+}
+
+static bool end_waiting(struct waiting *waiting, struct weak_point *point)
+{
+    point->services = waiting->services.count;
+    if (point->services > 0)
+        text_format(
+            point->text, sizeof(point->text),
+            _("%s would wait for a person after the loss of the active node, such as %s: %s"),
+            end_services(&waiting->services), waiting->node, waiting->reason);
+    return point->services > 0;
+}
+
+/* Prefers the active member. Returns NONE if all nodes have fence devices. */
+static int32_t find_unfenced(const struct core *core, const struct service *s)
+{
+    int32_t found = NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_node_of(core, i)->fence_timeout_ms == 0 && (found == NONE || i == s->active))
+            found = i;
+    return found;
+}
+
+static const char *explain_wait(const struct core *core, int32_t service, int32_t member)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    bool is_isolated = isolation_is_configured(core, service);
+    struct exposure exposure = {.needs_stop = service_has_stop(s) && s->fencing != FENCING_NONE &&
+                                              !is_isolated,
+                                .is_synchronous = r != NULL && r->synchronous > 0};
+    exposure.is_strict = s->fencing == FENCING_REQUIRED && (exposure.needs_stop || s->vips != NONE);
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        exposure.is_strict |= core_vip(core, i)->is_kept;
+    if (is_isolated && !exposure.is_strict && member == s->active && s->phase == PHASE_STEADY)
+        return isolation_find_flaw(core, member);
+    return find_remedy(exposure);
+}
+
+static bool find_waiting(const struct core *core, struct weak_point *point)
+{
+    struct waiting waiting = {.node = NULL};
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct service *s = core_service(core, i);
+        int32_t member = s->is_observed || s->member_count < 2 ? NONE : find_unfenced(core, s);
+        if (member != NONE)
+            add_waiting(&waiting, service_name(s), core_node_of(core, member)->name,
+                        explain_wait(core, i, member));
+    }
+    return end_waiting(&waiting, point);
+}
+
+static struct exposure read_exposure(const Ephor__Policy *policy, size_t service)
+{
+    const Ephor__Service *s = policy->services[service];
+    const Ephor__Replication *r = policy_replication_of(policy, service);
+    bool is_required = s->fencing == EPHOR__FENCING__FENCING_REQUIRED;
+    bool has_stop =
+        s->run == EPHOR__RUN_MODE__ACTIVE_ONLY || (s->demote != NULL && s->demote->n_argv > 0);
+    struct exposure exposure = {.is_strict = is_required && has_stop,
+                                .is_synchronous = r != NULL && r->synchronous > 0};
+    exposure.needs_stop = has_stop && s->fencing != EPHOR__FENCING__FENCING_NONE &&
+                          !(exposure.is_synchronous && r->detach != NULL);
+    for (size_t i = 0; i < policy->n_vips; i++) {
+        if (policy->vips[i]->service != service)
+            continue;
+        exposure.is_strict |= is_required || policy->vips[i]->keep;
+        exposure.needs_stop &= policy->vips[i]->role == NULL;
+    }
+    return exposure;
+}
+
+bool weak_points_find_in_policy(const Ephor__Policy *policy, struct weak_point *point)
+{
+    struct waiting waiting = {.node = NULL};
+    for (size_t service = 0, end = 0; service < policy->n_services; service++) {
+        const char *node = NULL;
+        size_t first = end;
+        for (; end < policy->n_members && policy->members[end]->service == service; end++)
+            if (node == NULL && policy->nodes[policy->members[end]->node]->n_fences == 0)
+                node = policy->nodes[policy->members[end]->node]->name;
+        if (node != NULL && end - first > 1 && !policy->services[service]->observed)
+            add_waiting(&waiting, policy->services[service]->name, node,
+                        find_remedy(read_exposure(policy, service)));
+    }
+    return end_waiting(&waiting, point);
 }
 
 uint32_t weak_points_find(const struct machine *machine, const Ephor__RollCluster *hosts,
@@ -240,5 +369,6 @@ uint32_t weak_points_find(const struct machine *machine, const Ephor__RollCluste
     struct needed needed = find_needed(machine, engine != NULL);
     uint32_t count = find_leases(machine->core, &needed, engine, &points[0]);
     count += find_hosts(machine->core, &needed, &points[count]);
+    count += find_waiting(machine->core, &points[count]);
     return count + find_strict_gateway(machine->core, hosts, &points[count]);
 }

@@ -1,6 +1,6 @@
 /* The single failures of Ephor's own parts that would interrupt a healthy service (NO-HARM): of a
  * controller or its machine, of an external engine, or of SSH to a holder. Status and the failure
- * analysis name them beforehand. */
+ * analysis name them beforehand, and also the services that would wait for a person. */
 #ifndef MACHINE_WEAK_POINTS_H
 #define MACHINE_WEAK_POINTS_H
 
@@ -17,5 +17,9 @@ struct weak_point {
  * were written. */
 uint32_t weak_points_find(const struct machine *machine, const Ephor__RollCluster *hosts,
                           const char *engine, struct weak_point points[WEAK_POINTS_MAX]);
+
+/* Returns whether this unpacked policy lets a service wait for a person after the loss of a node.
+ */
+bool weak_points_find_in_policy(const Ephor__Policy *policy, struct weak_point *point);
 
 #endif

@@ -208,7 +208,7 @@ static bool loses_lease(const struct failure_world *w, const struct service *s)
         if (vip_lease_ms(core_vip(core, i)) > 0 && !failure_world_renews(w, core_vip(core, i)) &&
             !site_vip_is_unused(core, core_vip(core, i)))
             return true;
-    return false;
+    return failure_world_loses_role(w, s);
 }
 
 /* Returns false unless the service is down for want of standbys that confirm its commits. */

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -96,9 +97,18 @@ bool failure_world_renews(const struct failure_world *w, const struct vip *vip)
     return partners_would_keep(core, vip);
 }
 
+bool failure_world_loses_role(const struct failure_world *w, const struct service *s)
+{
+    const struct vip *vip = role_lease_of(w->simulation.core, s);
+    return vip != NULL && vip->holder != NONE && vip->role.arming >= ARMING_DONE &&
+           !failure_world_renews(w, vip);
+}
+
 static bool has_addresses(const struct failure_world *w, int32_t service)
 {
     const struct core *core = w->simulation.core;
+    if (failure_world_loses_role(w, core_service(core, service)))
+        return false;
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
         if (site_vip_is_unused(core, vip))

@@ -47,6 +47,7 @@ bool failure_world_lacks_standbys(const struct failure_world *world, int32_t mem
 
 /* Is the lease of this address extended: by a leader, by the rest of a pair, or by promises? */
 bool failure_world_renews(const struct failure_world *world, const struct vip *vip);
+bool failure_world_loses_role(const struct failure_world *w, const struct service *s);
 
 /* Can clients use the service? */
 bool failure_world_is_up(const struct failure_world *world, int32_t service);

@@ -203,6 +203,9 @@ void conf_build_role_leases(struct conf *conf, Ephor__Policy *policy)
         vip->role = build_role(conf, group, policy->services[service->order]);
         vip->guarded_lease_ms = vip->role->duration_ms;
         vip->lease_ms = (vip->guarded_lease_ms + 999) / 1000 * 1000;
+        for (size_t i = 0; i < policy->n_vips; i++)
+            vip->no_promises |=
+                policy->vips[i]->service == vip->service && policy->vips[i]->no_promises;
         policy->vips[policy->n_vips++] = vip;
     }
 }

@@ -204,7 +204,7 @@ const struct conf_row conf_service_rows[] = {
            .help =
                "Command that the node runs when the lease ends. The default is stop or demote."),
     DURATION("services.*.role_lease.duration", 3 * SECOND, MINUTE, .fallback = "\"4s\"",
-             .help = "Length of the lease. The service survives a shorter outage of the network."),
+             .help = "Length of the lease."),
     DURATION("services.*.role_lease.grace", SECOND, 10 * MINUTE,
              .help = "Time for the stop, which a failover waits for after the lease. The default "
                      "is 1s, or 10s with a watchdog."),

@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/ctl/setup/system.h"
+#include "orchestrator/machine/weak_points.h"
 #include "orchestrator/status/notify/delivery.h"
 #include "orchestrator/sys/net/ping.h"
 
@@ -30,6 +31,11 @@ static void print_json(const char *path, const struct conf *conf, const struct c
         json_object_set(json, "failures", failures);
     if (requirements_of(conf)[0] != '\0')
         json_object_set_new(json, "requirements", json_string(requirements_of(conf)));
+    struct weak_point point;
+    if (conf != NULL && weak_points_find_in_policy(conf_policy(conf), &point))
+        json_object_set_new(
+            json, "weak_points",
+            json_pack("[{s:i, s:s}]", "services", (int)point.services, "text", point.text));
     out_json(json);
     json_decref(json);
 }
@@ -215,6 +221,10 @@ int check_config(const struct ctl *ctl)
     bool analyses = conf != NULL && ctl->wants_failures;
     if (!analyses || !ctl->is_json)
         report_config(ctl, path, conf, &report);
+    struct weak_point point;
+    if (conf != NULL && !ctl->is_json && !analyses &&
+        weak_points_find_in_policy(conf_policy(conf), &point))
+        fprintf(stderr, "Weak point: %s.\n", point.text);
     if (conf != NULL && !ctl->is_json)
         printf("%s%s: ok\n", requirements_of(conf), path);
     int code = conf == NULL ? CTL_FAILED

@@ -67,7 +67,10 @@ static void say_facts(struct page *p)
     put_quorum(p);
     put_text(p, ". ");
     put(p, P_("%u service", "%u services", shape->services), shape->services);
-    put(p, P_(" and %u address", " and %u addresses", shape->vips), shape->vips);
+    uint32_t addresses = 0;
+    for (int32_t i = 0; i < core_vip_count(p->view->core); i++)
+        addresses += core_vip(p->view->core, i)->role_grace_ms == 0;
+    put(p, P_(" and %u address", " and %u addresses", addresses), addresses);
     put(p, P_(" on %u node", " on %u nodes", shape->nodes), shape->nodes);
     put(p, P_(", %u check", ", %u checks", shape->checks), shape->checks);
     put(p, ".");

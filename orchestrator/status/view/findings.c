@@ -335,7 +335,7 @@ static void find_vips(struct view *view)
                           "%s was removed from the policy but is still on %s", vip->address,
                           node == NULL ? _("its old node") : node);
         else if ((vip->phase != VIP_HELD || vip_is_unpublished(vip)) && !view->loss.is_lost &&
-                 !site_vip_is_unused(view->core, vip) &&
+                 vip->role_grace_ms == 0 && !site_vip_is_unused(view->core, vip) &&
                  !core_service(view->core, vip->service)->is_observed)
             findings_add(view, FINDING_VIP,
                          vip->denied_ms > 0 || vip->is_foreign || vip_is_unpublished(vip)
