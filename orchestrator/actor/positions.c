@@ -200,16 +200,18 @@ static bool copy_line(char *to, size_t size, const char *text)
 static void add_second_line(char text[POSITION_TEXT_SIZE], const char *output)
 {
     struct position p;
-    char confirming[20] = "", line[80];
+    char confirming[20] = "", origin[TEXT_SIZE], line[TEXT_SIZE + 96];
+    bool continues = position_find_origin(output, origin, &p);
     const char *boots = position_boots_as_standby(output) ? "boots=standby " : "";
     size_t used = strlen(text);
-    if (position_parse(output, &p) != NULL ||
-        (!p.has_confirming && !p.refuses_writes && p.unapplied == 0 && boots[0] == '\0'))
+    if (position_parse(output, &p) != NULL || (!p.has_confirming && !p.refuses_writes &&
+                                               p.unapplied == 0 && boots[0] == '\0' && !continues))
         return;
     if (p.has_confirming)
         text_format(confirming, sizeof(confirming), "confirming=%u ", p.confirming);
-    text_format(line, sizeof(line), "\n%s%s%sunapplied=%llu", confirming, boots,
-                p.refuses_writes ? "writable=0 " : "", (unsigned long long)p.unapplied);
+    text_format(line, sizeof(line), "\n%s%s%sunapplied=%llu%s%s", confirming, boots,
+                p.refuses_writes ? "writable=0 " : "", (unsigned long long)p.unapplied,
+                continues ? " continues=" : "", continues ? origin : "");
     if (used + strlen(line) < POSITION_TEXT_SIZE)
         text_copy(text + used, POSITION_TEXT_SIZE - used, line);
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/detach.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/state/snapshot.h"
 
 SUITE(.teardown = teardown);
@@ -106,7 +107,7 @@ TEST(test_a_failed_detach_promotes_nobody_and_is_repeated)
     bench_done(&b, ORDER_DETACH, "n2");
     bench_end(&b, ORDER_DETACH, "n3", RESULT_FAILED);
     expect_person("has failed");
-    ck_assert_int_le(core_next_ms(b.core), b.at_ms + DETACH_AGAIN_MS);
+    ck_assert_int_le(core_next_deadline(b.core), b.at_ms + DETACH_AGAIN_MS);
     bench_wait(&b, DETACH_AGAIN_MS);
     ck_assert_uint_ne(bench_order(&b, ORDER_DETACH, "n3"), 0);
 }
@@ -153,7 +154,7 @@ TEST(test_rule_52_a_promotion_waits_for_the_old_lease_and_the_new_one)
     restore();
     bench_wait(&b, GRACE_MS);
     ck_assert_int_eq(web()->phase, PHASE_ISOLATING);
-    bench_wait(&b, core_next_ms(b.core) - b.at_ms);
+    bench_wait(&b, core_next_deadline(b.core) - b.at_ms);
     confirm("", STANDBY, STANDBY);
     bench_done(&b, ORDER_HOLD, "n2");
     ck_assert_str_eq(promoted(), "");
@@ -252,4 +253,25 @@ TEST(test_a_rejoin_reports_what_it_has_discarded)
                                              .node = "n1",
                                              .text = "discarded 7 bytes"}});
     ck_assert(bench_told(&b, EVENT_OUTCOME, "the rejoin discarded 7 bytes"));
+}
+
+TEST(test_a_primary_that_has_booted_is_promoted_again_without_moves_left)
+{
+    begin(0, PRIMARY, STANDBY, STANDBY);
+    for (uint32_t i = 0; i < service_settings(web())->moves_max; i++)
+        budget_spend(&core_change_service(b.core, web())->moves, b.at_ms);
+    bench_reach(&b, "n1", false);
+    bench_reach(&b, "n1", true);
+    report(STANDBY, STANDBY, STANDBY);
+    bench_wait(&b, 10000);
+    confirm(STANDBY, STANDBY, STANDBY);
+    ck_assert_str_eq(promoted(), "n1");
+}
+
+TEST(test_a_new_history_is_a_loss_unless_it_continues_the_whole_old_one, .rows = 2)
+{
+    begin(0, "primary a:100", "standby a:100", "standby a:100");
+    report(_i == 0 ? "primary b:5\ncontinues=a:100" : "primary b:5\ncontinues=a:99",
+           "standby a:100", "standby a:100");
+    ck_assert_int_eq(replication_at(b.core, 0)->lost.is_known, _i);
 }

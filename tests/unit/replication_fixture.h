@@ -34,9 +34,9 @@ static inline void report_for(uint64_t order, const char *n1, const char *n2, co
     const char *const texts[] = {n1, n2, n3};
     struct member_position members[3];
     for (int i = 0; i < 3; i++)
-        members[i] = (struct member_position){draft.node_names[i], texts[i],
-                                              texts[i][0] == '\0' ? "exit 1" : "",
-                                              strstr(texts[i], "standby") ? "" : texts[i], 0};
+        members[i] = (struct member_position){
+            draft.node_names[i], texts[i], texts[i][0] == '\0' ? "exit 1" : "",
+            text_starts_with(texts[i], "standby") ? "" : texts[i], 0};
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
                                  .positions = {b.core->leader, "web", order, 0, members, 3, 0}});
 }

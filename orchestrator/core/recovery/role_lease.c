@@ -129,8 +129,8 @@ static void release(struct core *core, const struct service *s, struct vip *vip,
     vip_release(core, vip, effects);
 }
 
-/* A confirmed release is no proof that the warden has acted, and the kernel keeps the ports open
- * for the rest of the lease. After an expiry, only a stop opens them again. */
+/* A confirmed release is no proof that the warden has noticed it, so the rest of the lease is
+ * waited out. After an expiry, only a stop opens them again. */
 void role_lease_note_release(struct core *core, struct vip *vip, bool has_expired)
 {
     struct member *m = member_of(core, vip);

@@ -124,14 +124,27 @@ static void parse_second_line(const char *text, struct position *p)
     }
 }
 
-bool position_boots_as_standby(const char *text)
+/* Returns the value of a word of the second line, which is empty if there is none. */
+static struct word find_value(const char *text, const char *key)
 {
     text += strcspn(text, "\n");
     text += *text == '\n';
-    for (struct word word; next_word(&text, &word);)
-        if (is_word(word, "boots=standby"))
-            return true;
-    return false;
+    for (struct word value; next_word(&text, &value);)
+        if (is_word(cut_head(&value, '='), key))
+            return value;
+    return (struct word){text, 0};
+}
+
+bool position_boots_as_standby(const char *text)
+{
+    return is_word(find_value(text, "boots"), "standby");
+}
+
+bool position_find_origin(const char *text, char word[TEXT_SIZE], struct position *origin)
+{
+    struct word value = find_value(text, "continues");
+    text_sanitize(word, TEXT_SIZE, value.at, value.size);
+    return value.size < TEXT_SIZE && position_parse(word, origin) == NULL;
 }
 
 const char *position_parse(const char *text, struct position *p)

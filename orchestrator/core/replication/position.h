@@ -1,7 +1,7 @@
 /* Replication positions, as a position command prints them (doc/databases.md):
  *
  *   [primary|standby] [unit=bytes|transactions] [synchronous=N] [[STREAM/]BRANCH:]NUMBER... | empty
- *   [confirming=N] [unapplied=N] [writable=0] [boots=standby]
+ *   [confirming=N] [unapplied=N] [writable=0] [boots=standby] [continues=BRANCH:NUMBER]
  *
  * A stream is a sequence of writes that is counted on its own: PostgreSQL and Redis have one,
  * MariaDB has one for each domain, MySQL one for each source. A branch is a stretch of a stream
@@ -49,6 +49,9 @@ const char *position_parse_rules_15(const char *text, struct position *position)
 
 /* Does the text say that the server would take no writes after a boot? */
 bool position_boots_as_standby(const char *text);
+
+/* Does the text say from which position this server has begun a new history? */
+bool position_find_origin(const char *text, char word[TEXT_SIZE], struct position *origin);
 
 /* How much of `want` is not in `have`. */
 uint64_t position_missing(const struct position *have, const struct position *want);

@@ -301,6 +301,16 @@ static void compare_members(const struct core *core, struct replication *r, int6
     }
 }
 
+/* A server whose numbers start afresh has lost nothing if it had everything before. */
+static void note_new_history(struct replication *r, const char *text, const struct position *now)
+{
+    char word[TEXT_SIZE];
+    struct position origin;
+    if (now->role == POSITION_PRIMARY && position_find_origin(text, word, &origin) &&
+        position_missing(&origin, &r->seen) == 0)
+        r->seen = r->floor = *now;
+}
+
 static void apply_member(struct core *core, struct replication *r, const struct fact *f,
                          const struct member_position *report, struct effects *effects)
 {
@@ -322,6 +332,8 @@ static void apply_member(struct core *core, struct replication *r, const struct 
         replica->position.role == POSITION_STANDBY)
         replica->position.role = POSITION_ANY_ROLE;
     r->primary = member + 1;
+    if (core->rules >= RULES_ISOLATION)
+        note_new_history(r, report->position, &replica->position);
     if (core->rules >= RULES_DATA)
         store_seen(core, r, report, effects);
     else

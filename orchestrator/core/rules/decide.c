@@ -368,6 +368,23 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
     return false;
 }
 
+/* A primary boots as a standby, which is no flapping. */
+static void decide_read_only(const struct core *core, int32_t service, struct rule_trace *trace,
+                             struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    const struct node *node = core_node_of(core, s->active);
+    bool is_back = core->rules >= RULES_ISOLATION && node->reach == REACH_UP &&
+                   node->reach_since_ms > replication_of(core, service)->promoted_ms;
+    if (!decide_is_automatic(core, service, trace, d))
+        return;
+    if (is_back && promotion_can_stay(core, service) &&
+        move_limits_slow_down(core, s, NULL, &(struct decision){.wake_ms = NEVER_MS}))
+        decide_move(core, trace, d, RULE_PROBE_FIRST, s->active, _("its node has restarted"));
+    else
+        decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);
+}
+
 static bool decide_promote_again(const struct core *core, int32_t service, struct rule_trace *trace,
                                  struct decision *d)
 {
@@ -431,8 +448,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     }
     if (active->verdict != STATE_CRITICAL) {
         if (replication_is_read_only(core, service)) {
-            if (decide_is_automatic(core, service, trace, d))
-                decide_failover(core, service, RULE_MOVE, _("the primary is read-only"), trace, d);
+            decide_read_only(core, service, trace, d);
             return;
         }
         if (!decide_promote_again(core, service, trace, d) &&
