@@ -3,7 +3,7 @@
 scripts=$(dirname "$0")/../../etc/databases
 status=0
 
-# The fourth column says for postgres whether the primary runs since its promotion, and counts for mysql the
+# The fourth column says for postgres whether the primary is a proven successor, and counts for mysql the
 # transactions that are not applied.
 while IFS=, read -r script was_detached overlaps evidence expected; do
     unset -f may_discard

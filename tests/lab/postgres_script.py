@@ -120,8 +120,8 @@ def the_second_line_has_standbys_and_unapplied_wal(m):
     claim(m.run(1, "position").endswith("\nconfirming=2\n"), "not two standbys")
     m.ask(2, "SELECT pg_wal_replay_pause()")
     m.insert(1, 1, 100)
-    m.wait_for_position(2, r"\nunapplied=\d{5}\n")
-    m.wait_for_position(3, r"\nunapplied=0\n")
+    m.wait_for_position(2, r"\nunapplied=\d{5} boots=standby\n")
+    m.wait_for_position(3, r"\nunapplied=0 boots=standby\n")
     m.kill(3)
     m.configure(2, "SET primary_conninfo = 'host=10.77.0.11 application_name=unlisted'")
     m.ask(2, "SELECT pg_wal_replay_resume()")
@@ -303,6 +303,7 @@ def a_late_rejoin_keeps_the_commits_of_a_later_primary(m):
 def a_repeated_rejoin_rewinds_to_a_restarted_primary(m):
     diverge(m)
     m.wait_for_rows(3, 1)
+    m.run(2, "unenroll")
     m.kill(2)
     m.lab.lab("on", 2, "/run/node/server", "start")
     m.fails(3, to(2), "repeat the rejoin")
@@ -355,6 +356,7 @@ def demote_writes_a_checkpoint_first_and_checks_its_result(m):
 
 @case
 def a_server_in_a_unit_needs_its_service_manager(m):
+    m.run(1, "enroll")
     write(m.lab, 1, "cgroup", "0::/system.slice/postgresql.service\n")
     m.lab.lab("on", 1, "mount", "--bind", "/run/node/cgroup",
               f"/proc/{m.read(1, 'data/pg/postmaster.pid').split()[0]}/cgroup")
@@ -381,6 +383,7 @@ def rejoin_accepts_a_delayed_standby_but_not_one_that_gets_no_wal(m):
 
 @case
 def verify_names_a_backup_tool_that_confirms_commits(m):
+    m.run(1, "enroll")
     m.configure(1, "SET synchronous_standby_names = 'ANY 1 (*)'")
     m.run(1, "verify", "1")
     m.lab.lab("on", 1, "sh", "-c", ". /run/node/db.conf; mkdir $socket/wal; $bindir/pg_receivewal -U postgres "
@@ -391,6 +394,7 @@ def verify_names_a_backup_tool_that_confirms_commits(m):
 
 @case
 def verify_names_each_wrong_setting(m):
+    m.run(1, "enroll")
     for n in NODES:
         claim(m.run(n, "verify", "1") == "", "it complains")
     m.fails(2, ("verify", "2"), "set synchronous_standby_names = 'ANY 2")
@@ -409,10 +413,10 @@ def verify_names_each_wrong_setting(m):
     claim("synchronous_commit" not in m.fails(2, ("verify",), "fsync"), "nothing was promised about commits")
 
 
-def run_cases(server):
+def run_cases(server, cases=CASES):
     server.lab.watched()  # there is no address to watch
     members, errors = Members(server), {}
-    for function in CASES:
+    for function in cases:
         try:
             members.reset()
             function(members)

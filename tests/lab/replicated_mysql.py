@@ -10,7 +10,7 @@ from database_rounds import add_rounds, socket_in
 from lab import claim, wait_for
 from replicated import (MYSQL, NODES, PATIENCE, add_user, hold_back, install, let_through, moved_from, replicated,
                         wait_until_whole, write)
-from scripted_server import VERIFY, ScriptedServer, run_steps
+from scripted_server import START_SERVER, VERIFY, ScriptedServer, run_steps
 
 OPTIONS = """[mysqld]
 user = mysql
@@ -104,7 +104,7 @@ class MysqlFamily(ScriptedServer):
         add_user(self.lab, "mysql")
         install(self.lab, "mysql", f"""client='{client}' replication_password="it's" patience=30
             print_defaults='{self.print_defaults} --defaults-file=/run/node/my.cnf'
-            replication_options='{self.replication_options}'\n""")
+            replication_options='{self.replication_options}'\n{START_SERVER}""")
         self.write_control(f"{self.server} --defaults-file=/run/node/my.cnf", f"{client} -e 'DO 1'")
         for n in NODES:
             self.write_options(n)
@@ -350,7 +350,7 @@ def unapplied_transactions_are_counted_and_applied_by_promote(db):
 def a_relay_log_that_will_be_discarded_does_not_count(db):
     db.sql(2, "STOP REPLICA SQL_THREAD")
     db.add_rows(1, [30])
-    db.wait_for_position(2, db.script(1, "position").split()[-1])
+    db.wait_for_position(2, db.script(1, "position").splitlines()[0].split()[-1])
     db.sql(2, "STOP REPLICA IO_THREAD")
     for command in ("promote", "position"):
         db.refuses(2, "MariaDB will discard the unapplied transactions", command)

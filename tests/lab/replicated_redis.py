@@ -6,7 +6,7 @@ from database_rounds import add_rounds
 from lab import claim, stays, wait_for
 from replicated import (NODES, PATIENCE, VALKEY, hold_back, install, let_through, moved_from, replicated,
                         wait_until_whole, write)
-from scripted_server import VERIFY, ScriptedServer, run_steps
+from scripted_server import START_SERVER, VERIFY, ScriptedServer, run_steps
 
 # Like Debian's, it has snapshots but no append-only file.
 CONFIGURATION = """protected-mode no
@@ -51,7 +51,7 @@ class Redis(ScriptedServer):
         write(self.lab, n, "redis.conf", CONFIGURATION + (f"replicaof 10.77.0.1{primary} 6379\n" * (n != primary)))
 
     def set_up(self):
-        install(self.lab, "redis", f"client={self.client} patience=30\n")
+        install(self.lab, "redis", f"client={self.client} patience=30\n{START_SERVER}")
         self.write_control(f"{self.server} /run/node/redis.conf", f"{self.client} -e INFO")
         for n in NODES:
             self.configure(n, 1)
@@ -84,6 +84,17 @@ class Redis(ScriptedServer):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.lab.path(f"n{n}", "dump.rdb"))
         self.start(n)
+
+    def append_to_file(self, n):
+        """Turns the append-only file on, and waits until a replica has noted its position in it."""
+        def is_noted():
+            end = self.script(n, "position").splitlines()[0].split()[-1]
+            return end in self.lab.lab("on", n, "cat", "/run/node/appendonly.aof.ephor", check=False)
+        self.ask(n, "CONFIG SET appendonly yes")
+        with open(self.lab.path(f"n{n}", "redis.conf"), "a", encoding="ascii") as f:
+            f.write("appendonly yes\n")
+        wait_for(f"n{n} appends", lambda: "aof_rewrite_in_progress:0" in self.ask(n, "INFO") and
+                 (self.is_writable(n) or is_noted()), PATIENCE, 0.1)
 
     def careless_acts(self):
         return [restart_always, writable_replicas, empty_standby]
@@ -142,7 +153,7 @@ def verify_names_settings(db):
 
 def a_primary_that_refuses_writes_says_so(db):
     def is_reported():
-        return db.script(1, "position").endswith("\nwritable=0")
+        return db.script(1, "position").endswith("\nwritable=0 boots=standby")
     claim(not is_reported() and db.ask(1, "DBSIZE") == "0", "the test of a write fails, or leaves a key")
     for name, value, default in (("min-replicas-to-write", 3, 0), ("maxmemory", 1, 0)):
         db.ask(1, f"CONFIG SET {name} {value}")
@@ -163,7 +174,7 @@ def crash_with_an_old_snapshot(db, primary, rows):
     db.ask(primary, "SAVE")
     db.add_rows(primary, rows)
     db.wait_for_rows(rows)
-    branch = db.script(primary, "position").split()[-1].split(":")[0]
+    branch = db.script(primary, "position").splitlines()[0].split()[-1].split(":")[0]
     db.crash(primary)
     db.start(primary)
     claim(not db.is_writable(primary), f"n{primary} is a primary again, with its old snapshot")

@@ -30,6 +30,8 @@ import certificates  # noqa: E402,F401
 import churn  # noqa: E402,F401
 import clouds  # noqa: E402,F401
 import dashboards  # noqa: E402,F401
+import database_fencing  # noqa: E402,F401
+import database_restarts  # noqa: E402,F401
 import diagnosis  # noqa: E402,F401
 import discovery  # noqa: E402,F401
 import distribution  # noqa: E402,F401

@@ -4,6 +4,7 @@ from lab import Failed, claim, wait_for
 from replicated import NODES, PATIENCE, wait_until_whole, write
 
 VERIFY = 'verify = [ "/run/node/db", "-f", "/run/node/db.conf", "verify" ];'
+START_SERVER = "start_server() { /run/node/server start; }\n"
 
 # If /run/node/restart-always exists, a server that has crashed is started again at once.
 CONTROL = """#!/bin/sh
