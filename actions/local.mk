@@ -3,7 +3,7 @@ noinst_LIBRARIES += libactions.a
 libactions_a_SOURCES = actions/channel.c actions/channel.h
 nodist_libactions_a_SOURCES = actions/programs.c actions/gate.c
 CLEANFILES += actions/programs.c actions/gate.c actions/gate
-SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts/leader.sh \
+SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts/leader.sh actions/scripts/role.sh \
 	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
 	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh actions/scripts/copy.sh \
@@ -19,7 +19,7 @@ actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
 	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
-	    "order memory agent order" \
+	    "order memory agent role order" \
 	    "ready memory agent ready" "roll memory roll" \
 	    "check memory agent check" "copy copy" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \

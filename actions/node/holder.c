@@ -242,8 +242,6 @@ static bool read_address(struct holder *holder, char *word)
     bool probes_first = word[0] == '?';
     char *sign = word + probes_first, *end = strchr(word, '/');
     char *partners = end == NULL ? NULL : strchr(end + 1, '/');
-    if (*sign == '!') /* Opening a guard takes too little time here to do it in advance. */
-        return true;
     if (end != NULL)
         *end++ = '\0';
     if (partners != NULL)
@@ -269,6 +267,16 @@ static bool read_address(struct holder *holder, char *word)
     return true;
 }
 
+/* Other words with "!" open a guard in advance, which takes too little time here to be worth it. */
+static void read_dismissal(struct holder *holder, char *word)
+{
+    struct node_address address;
+    bool is_valid = holder_parse_address(holder_next_word(&word, "/"), &address);
+    struct lease *lease = is_valid ? holder_find(holder, &address) : NULL;
+    if (lease != NULL && strcmp(word, "dismiss") == 0)
+        lease->is_dismissed = true;
+}
+
 /* Returns false if the table is full. */
 static bool read_word(struct holder *holder, char *word)
 {
@@ -276,9 +284,11 @@ static bool read_word(struct holder *holder, char *word)
         return read_promise(holder, word + 1);
     if (word[0] == '&')
         return holder_read_cutover(holder, word + 1);
-    if (word[0] != '*')
+    if (word[0] == '!')
+        read_dismissal(holder, word + 1);
+    else if (word[0] != '*')
         return read_address(holder, word);
-    if (!holder_read_peer(holder, word + 1)) /* It is not repeated, because it has a key. */
+    else if (!holder_read_peer(holder, word + 1)) /* It is not repeated, because it has a key. */
         holder_say(holder, "error malformed peer");
     return true;
 }
@@ -292,7 +302,7 @@ static const char *read_words(struct holder *holder, char *rest)
     FOR_EACH_LEASE (holder, lease) {
         lease->kind = LEASE_UNNAMED;
         lease->cutover.task = TASK_NONE;
-        lease->cutover.is_copy = false;
+        lease->cutover.is_copy = lease->is_dismissed = false;
     }
     holder_forget_peers(holder);
     for (char *word = next_word(&rest); word[0] != '\0'; word = next_word(&rest))

@@ -120,6 +120,7 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     /* The line sets these fields. */
     enum lease_kind kind;
     bool acquires, probes_first;
+    bool is_dismissed; /* If it is leaving, its role ends without a stop; see roles.h. */
     int64_t dated_ms;
     int64_t until_ms; /* This is dated_ms, or the date that promises give. */
     /* The fields of promises name peers by their numbers. */

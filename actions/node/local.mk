@@ -24,6 +24,8 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 	actions/node/nftables.c actions/node/nftables.h actions/node/port_guard.c \
 	actions/node/guard.h actions/node/guard_nat.c actions/node/guard_renewal.c \
 	actions/node/guard_sets.c actions/node/nft_sets.c actions/node/nft_sets.h actions/node/watch.c \
+	actions/node/role_files.c actions/node/role_leases.c actions/node/role_ports.c actions/node/role_stop.c \
+	actions/node/role_watchdog.c actions/node/roles.h actions/node/warden.c \
 	actions/node/cutover.c actions/node/stale_flows.c actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)

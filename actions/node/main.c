@@ -3,6 +3,7 @@
 #include "actions/node/system.h"
 
 #include "actions/node/holder_ports.h"
+#include "actions/node/roles.h"
 #include "config.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
@@ -43,6 +44,8 @@ static void add_output(void *data, const char *text)
     struct program *program = data;
     if (text_starts_with(text, "restored "))
         memory_record_repair(&program->system, text);
+    if (text_starts_with(text, "held ") || text_starts_with(text, "same "))
+        role_publish_leases(&program->system, true);
     buf_text(&program->output, text);
 }
 
@@ -76,6 +79,7 @@ static void perform(struct system *system, enum holder_need need)
         break;
     case NEED_SESSION:
         memory_begin_session(system);
+        role_delete_stale_table(system);
         break;
     case NEED_LEADER:
         memory_record_leader(system);
@@ -124,6 +128,8 @@ static void finish(struct program *program, enum holder_need need)
         perform(system, need);
     }
     flush_output(program);
+    if (system->is_locked && system->holder.is_leader)
+        role_publish_leases(system, false);
     if (system->is_locked && system->holder.is_leader && system->holder.listed_ms != 0 &&
         nat_follow_promises(system))
         guard_install_rules(system, NEED_GUARD_RULES);
@@ -215,6 +221,9 @@ static bool run_once(struct program *program)
         neighbours_receive(system);
     program->has_channel &= fds[FD_HANGUP].revents == 0;
     watch_look(system, now_mono_ms());
+    if (system->watch.swept_generation != system->watch.generation)
+        role_delete_stale_table(system);
+    system->watch.swept_generation = system->watch.generation;
     if (fds[FD_EVENTS].revents != 0)
         watch_read_events(system, now_mono_ms());
     if (fds[FD_INPUT].revents != 0 && program->has_channel)
@@ -317,6 +326,8 @@ static int release(struct program *program)
         for (int32_t i = 0; i < system->holder.count; i++)
             holds |= system->holder.leases[i].is_here;
     }
+    if (problem == NULL)
+        role_dismiss_all();
     if (problem == NULL && watch_delete_tables(system) != 0)
         problem = "cannot delete the nftables tables " GUARD_TABLE;
     if (system->holder.is_leader)
@@ -331,6 +342,11 @@ static int release(struct program *program)
 }
 
 /* ---------------------------------------------------------------- the program */
+
+static int guard_roles(struct program *program)
+{
+    return warden_run(&program->system);
+}
 
 static int run(int (*work)(struct program *program), bool uses_gate)
 {
@@ -382,11 +398,15 @@ int main(int argc, char **argv)
         return puts("ephor-node " PACKAGE_VERSION) < 0;
     if (argc == 2 && strcmp(argv[1], "--release") == 0)
         return run(release, false);
+    if (argc == 2 && strcmp(argv[1], "--warden") == 0)
+        return run(guard_roles, false);
     /* Sessions recognise each other by this word in their command lines. */
     if (argc == 2 + uses_gate && strcmp(argv[argc - 1], "ephor-lease") == 0)
         return run(serve, uses_gate);
+    /* role.sh looks for "--warden" in this text. */
     fputs("Usage: ephor-node --release             remove Ephor's addresses and rules from this "
           "node\n"
+          "       ephor-node --warden              enforce role leases; controllers start it\n"
           "       ephor-node [--gate] ephor-lease  for controllers, over SSH; see ephor-node(8)\n",
           stderr);
     return EXIT_USAGE;

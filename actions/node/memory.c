@@ -45,15 +45,20 @@ int memory_read_line(int folder_fd, const char *name, char *line, size_t size)
 }
 
 /* A file is overwritten in place, which needs no free space. Blanks cover what was there. */
-static bool remember(const struct system *system, const char *name, const char *text)
+bool memory_write_line(int folder_fd, const char *name, const char *text)
 {
     char line[LINE_SIZE];
     text_format(line, sizeof(line), "%-30s\n", text);
-    int fd = openat(system->folder_fd, name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = openat(folder_fd, name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool is_written = fd >= 0 && write(fd, line, strlen(line)) == (ssize_t)strlen(line);
     if (fd >= 0)
         close(fd);
     return is_written;
+}
+
+static bool remember(const struct system *system, const char *name, const char *text)
+{
+    return memory_write_line(system->folder_fd, name, text);
 }
 
 static void close_file(int *fd)
@@ -263,6 +268,21 @@ bool memory_has_controller(struct system *system)
     return !for_each_file(system, "lease.", lacks_channel);
 }
 
+/* A session that publishes role leases has a copy of its file "lease.CONTROLLER". */
+static bool knows_roles(struct system *system, const char *name, int64_t until_ms)
+{
+    char copy_name[2 * NAME_SIZE], text[TEXT_SIZE], copy[TEXT_SIZE];
+    text_format(copy_name, sizeof(copy_name), "roles-%s", name);
+    memory_read_line(system->folder_fd, name, text, sizeof(text));
+    memory_read_line(system->folder_fd, copy_name, copy, sizeof(copy));
+    return strcmp(text, copy) == 0 || lacks_channel(system, name, until_ms);
+}
+
+bool memory_sessions_know_roles(struct system *system)
+{
+    return for_each_file(system, "lease.", knows_roles);
+}
+
 /* ephor-node may still keep addresses by promises, so it is only told that its channel has ended.
  */
 static void end_session(int64_t pid)
@@ -305,6 +325,8 @@ void memory_begin_session(struct system *system)
         end_session(pid);
     recall_key(system);
     text_format(text, sizeof(text), "%d %s", getpid(), holder->cluster);
+    remember(system, name, text);
+    text_format(name, sizeof(name), "roles-lease.%s", holder->controller);
     remember(system, name, text);
     /* These are created while there is room: a new leader needs them when there may be none. */
     text_format(text, sizeof(text), "%" PRId64, holder->epoch);

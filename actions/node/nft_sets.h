@@ -16,6 +16,11 @@ struct nft_key { /* The index of a device precedes a link-local address. */
     uint8_t size, bytes[20];
 };
 
+static inline struct nft_key nft_port_key(uint16_t port)
+{
+    return (struct nft_key){sizeof(port), {(uint8_t)(port >> 8), (uint8_t)port}};
+}
+
 struct nft_element {
     struct nft_key key;
     int64_t timeout_ms, left_ms; /* Both are 0 if it does not expire. */

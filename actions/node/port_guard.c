@@ -37,15 +37,10 @@ static const struct direction {
 static const struct nft_set guarded_set = {NFPROTO_INET, KEY_PORT, PORTS_TABLE, "guarded"};
 static const struct nft_set open_set = {NFPROTO_INET, KEY_PORT, PORTS_TABLE, "open"};
 
-static struct nft_key key_of(uint16_t port)
-{
-    return (struct nft_key){sizeof(port), {(uint8_t)(port >> 8), (uint8_t)port}};
-}
-
 static void put_ports(struct nft_change *change, const struct port_group *group, int64_t timeout_ms)
 {
     for (int i = 0; i < group->port_count; i++) {
-        struct nft_key key = key_of(group->ports[i]);
+        struct nft_key key = nft_port_key(group->ports[i]);
         nft_put_element(change, &key, timeout_ms);
     }
 }
@@ -75,7 +70,7 @@ static bool renew_open_ports(struct system *system)
         if (group->is_open != is_to_be_open(group))
             return false;
         for (int i = 0; group->is_open && i < group->port_count; i++) {
-            struct nft_key key = key_of(group->ports[i]);
+            struct nft_key key = nft_port_key(group->ports[i]);
             if (!renewal_extend(system, &open_set, &key, group->open_ms))
                 return false;
         }
@@ -213,6 +208,24 @@ static void add_rules(const struct nft_table *table, struct holder_ports *ports)
     FOR_EACH_PORT_GROUP (ports, group)
         if (group->forbidden == 0)
             add_group(table, group);
+    add_refusals(table);
+}
+
+/* When DNAT leads a client on this node to a container, only two further hooks see the port. */
+void port_guard_add_strict_rules(const struct nft_table *table)
+{
+    nft_reset_table(table);
+    nft_add_set(table, &guarded_set, 0);
+    nft_add_set(table, &open_set, NFT_SET_TIMEOUT);
+    for (int i = 0; i < 2; i++) {
+        struct direction way = i == 0 ? incoming : outgoing;
+        nft_add_chain(table, way.closed, NULL, 0, 0);
+        add_hook(table, &way, true);
+        add_hook(table, &way, false);
+        way.routing = way.is_incoming ? "own-request" : "own-reply";
+        way.routing_hook = way.is_incoming ? NF_INET_LOCAL_OUT : NF_INET_LOCAL_IN;
+        add_hook(table, &way, true);
+    }
     add_refusals(table);
 }
 

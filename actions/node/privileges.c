@@ -78,6 +78,12 @@ void privileges_raise_priority(void)
     }
 }
 
+void privileges_become_ordinary(void)
+{
+    try_to_write("/proc/self/oom_score_adj", "0");
+    setpriority(PRIO_PROCESS, 0, 0);
+}
+
 /* Netlink checks CAP_NET_ADMIN for each request; the packet sockets are open already. The user
  * stays, because the files are root's. In a container, the bounding set may not be changed. */
 bool privileges_drop(const struct system *system)

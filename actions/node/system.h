@@ -67,6 +67,8 @@ struct watch {
     uint32_t generation; /* Ephor's tables had the digest in this generation of the ruleset. */
     uint64_t digest;
     int64_t looked_ms;
+    bool is_of_warden;         /* It watches the table of roles instead of the others. */
+    uint32_t swept_generation; /* The session has looked for a stale table of roles in this one. */
 };
 
 struct system {
@@ -103,7 +105,8 @@ bool memory_open(struct system *system);
 void memory_read(struct system *system, bool locks);
 void memory_unlock(struct system *system);
 void memory_begin_session(struct system *system);
-bool memory_has_controller(struct system *system); /* Is one connected? */
+bool memory_has_controller(struct system *system);      /* Is one connected? */
+bool memory_sessions_know_roles(struct system *system); /* Could each one extend a role? */
 void memory_record_leave(struct system *system);
 void memory_record_leader(struct system *system);
 void memory_forget_leader(struct system *system); /* with the lock; the epoch stays */
@@ -118,6 +121,7 @@ bool memory_has_early_address(const struct system *system);
 
 /* Reads the first line of a file, without blanks around it. Returns 0 or an errno. */
 int memory_read_line(int folder_fd, const char *name, char *line, size_t size);
+bool memory_write_line(int folder_fd, const char *name, const char *text);
 
 /* ---- addresses.c */
 unsigned addresses_device_index(struct system *system, const char *name); /* 0: none */
@@ -132,6 +136,7 @@ void guard_list_open(struct system *system);
 
 #define GUARD_TABLE "ephor1"
 #define PORTS_TABLE GUARD_TABLE "-ports"
+#define ROLES_TABLE GUARD_TABLE "-roles"
 
 /* ---- guard_nat.c */
 void nat_take_over(struct system *system);
@@ -162,13 +167,18 @@ void watch_check_rules(struct system *system); /* This reports a change to the h
 /* These return 0 or an errno. Every transaction that changes rules ends with the first. */
 int watch_commit_rules(struct system *system);
 int watch_delete_tables(struct system *system);
+int watch_delete_role_table(struct system *system);
+bool watch_has_role_table(struct system *system);
 /* Does the watch have to go on without a channel? */
 bool watch_is_urgent(const struct system *system, int64_t now_ms);
 int64_t watch_next_ms(const struct system *system, int64_t now_ms);
 void watch_look(struct system *system, int64_t now_ms);
 
 /* ---- port_guard.c */
+struct nft_table;
 void port_guard_change(struct system *system);
+/* Creates a table with the empty sets "guarded" and "open", whose rules exempt no client. */
+void port_guard_add_strict_rules(const struct nft_table *table);
 
 /* ---- neighbours.c */
 void neighbours_open(struct system *system);
@@ -197,6 +207,7 @@ void gate_judge_ports(struct system *system);
 void privileges_lock_code(void); /* This precedes the large allocations, which it would fill. */
 void privileges_protect_memory(void);
 void privileges_raise_priority(void);
+void privileges_become_ordinary(void); /* A child gives up the priority and the protection. */
 bool privileges_drop(const struct system *system);
 
 #endif

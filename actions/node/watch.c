@@ -27,9 +27,10 @@ enum {
 static const struct nft_table tables[] = {{.family = NFPROTO_INET, .name = GUARD_TABLE},
                                           {.family = NFPROTO_ARP, .name = GUARD_TABLE},
                                           {.family = NFPROTO_IPV6, .name = GUARD_TABLE},
-                                          {.family = NFPROTO_INET, .name = PORTS_TABLE}};
+                                          {.family = NFPROTO_INET, .name = PORTS_TABLE},
+                                          {.family = NFPROTO_INET, .name = ROLES_TABLE}};
 
-enum { TABLES = sizeof(tables) / sizeof(tables[0]) };
+enum { TABLES = sizeof(tables) / sizeof(tables[0]), OF_WARDEN = TABLES - 1 };
 
 /* ---------------------------------------------------------------- addresses */
 
@@ -117,7 +118,8 @@ bool watch_note_rules(struct system *system)
         return false;
     watch->digest = 0;
     for (size_t i = 0; i < TABLES; i++)
-        watch->digest += (i + 1) * read_digest(system, i);
+        if ((i == OF_WARDEN) == watch->is_of_warden)
+            watch->digest += (i + 1) * read_digest(system, i);
     return watch->digest != digest;
 }
 
@@ -125,7 +127,8 @@ bool watch_note_rules(struct system *system)
 void watch_check_rules(struct system *system)
 {
     const struct holder *holder = &system->holder;
-    bool needs_rules = holder->has_rules || system->nat.known.size > 0 || holder->ports->count > 0;
+    bool needs_rules = system->watch.is_of_warden || holder->has_rules ||
+                       system->nat.known.size > 0 || holder->ports->count > 0;
     if ((watch_note_rules(system) && needs_rules) ||
         (holder->has_rules && system->watch.digest == 0))
         holder_note_damaged_rules(&system->holder);
@@ -140,18 +143,32 @@ int watch_commit_rules(struct system *system)
     return error;
 }
 
+static int delete_table(struct system *system, size_t number)
+{
+    const struct nft_table table = table_on(&system->filter, number);
+    if (read_digest(system, number) == 0)
+        return 0;
+    nft_begin_transaction(table.netlink);
+    nft_delete_table(&table);
+    return nft_commit(table.netlink);
+}
+
 int watch_delete_tables(struct system *system)
 {
     int error = 0;
-    for (size_t i = 0; i < TABLES && error == 0; i++) {
-        const struct nft_table table = table_on(&system->filter, i);
-        if (read_digest(system, i) == 0)
-            continue;
-        nft_begin_transaction(table.netlink);
-        nft_delete_table(&table);
-        error = nft_commit(table.netlink);
-    }
+    for (size_t i = 0; i < TABLES && error == 0; i++)
+        error = delete_table(system, i);
     return error;
+}
+
+int watch_delete_role_table(struct system *system)
+{
+    return delete_table(system, OF_WARDEN);
+}
+
+bool watch_has_role_table(struct system *system)
+{
+    return read_digest(system, OF_WARDEN) != 0;
 }
 
 /* ---------------------------------------------------------------- when to look */

@@ -6,6 +6,7 @@
 # They ask here before they hold an address or run a command; /etc/ephor-gate.conf has what may be:
 #   address ADDRESS INTERFACE
 #   port NUMBER                 a TCP port that may follow a lease, or answer probes
+#   watchdog DEVICE             a watchdog that may reset this node when the lease of a role has ended
 #   command WORD...             exactly these words; a last * stands for any further ones, or none
 #   check WORD...               likewise, to look at something
 #   roll 'SHELL COMMAND'        exactly this, for rolling maintenance; * stands for any
@@ -74,6 +75,8 @@ gate_judge() {
     "$gate_nl command$gate_nl"* | "$gate_nl check$gate_nl"* | "$gate_nl roll$gate_nl"*) return 0 ;;
     "$gate_nl port$gate_nl "*[!0-9]*) gate_why="write 'port NUMBER'" ;;
     "$gate_nl port$gate_nl "?*) return 0 ;;
+    "$gate_nl watchdog$gate_nl "*"$gate_nl"*) gate_why="write 'watchdog DEVICE'" ;;
+    "$gate_nl watchdog$gate_nl "?*) return 0 ;;
     "$gate_nl address$gate_nl "*"$gate_nl "*)
         case ${gate_line#"$gate_nl address$gate_nl "} in
         *[!0-9A-Fa-f.:]*"$gate_nl "* | *"$gate_nl "*[!0-9A-Za-z._-]*) ;;
@@ -206,6 +209,7 @@ ephor-watch-1)
     @watch.sh@
     ;;
 ephor-order-1)
+    @role.sh@
     @order.sh@
     ;;
 ephor-ready-1)

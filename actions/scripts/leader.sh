@@ -67,6 +67,8 @@ record_leader() {
     [ -z "$cluster" ] || remember cluster "$cluster $cluster_name" || [ -z "$is_heir" ] || return 1
     [ -z "$is_heir" ] || rm -f "$dir/handover"
     is_heir='' epoch=$line_epoch
+    # ephor-node was removed, and this loop cannot extend roles. Their services must not be stopped for that.
+    [ ! -d "$dir/roles" ] || { set +f; rm -f "$dir"/roles/*.armed; set -f; }
 }
 
 # Succeeds if this session leads in $line_epoch, or takes the lead now. It needs the lock.

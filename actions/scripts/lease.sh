@@ -71,6 +71,9 @@
 #     &NAME/TASK                The tasks and signs are in orchestrator/core/addresses/cutover_state.h.
 #   -> cutover SEQ NAME found [SIGN...] | unable WHY...
 #
+# Only ephor-node extends role leases (actions/node/roles.h). Its earlier versions ignore this word of "hold":
+#     "!NAME/dismiss"           It follows "-NAME". The role of this marker ends, and its service is not stopped.
+#
 # ephor-node may send this at any time after "ready", to one controller. Earlier controllers only log it.
 #   restored TEXT...            It has put back what another program removed. TEXT continues "ephor-node has restored".
 # The leader controls that with a verb that earlier versions of ephor-node ignore:

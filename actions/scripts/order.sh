@@ -1,17 +1,20 @@
 # One command on a node. Constant program; everything else comes on standard input:
-#   node:   ready UPTIME BOOT EPOCH cluster
-#   leader: EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC [PARAMC [CLUSTER [repair]]]   CLUSTER, if asked for it
+#   node:   ready UPTIME BOOT EPOCH,roles cluster   "roles": it knows the KINDs "ends" and "arm"
+#   leader: EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC [PARAMC [CLUSTER [KIND]]]   CLUSTER, if asked for it
 #           then ARGC lines, one argument each, and PARAMC lines NAME=VALUE
 #   node:   output lines of the command, each behind "| "
 #           sole            before "exit": an agent has promoted or demoted a member without a current replica
 #           exit N          how it ended (or how the same order ended before: never done twice)
 #           unknown         the same order was begun before and its end is not known
+#           expired         only for "arm": the role has expired here, and has to be ended first
 #           late            too late by this node's clock, nothing was done
 #           refused TEXT    nothing was done
 #           outranked EPOCH TEXT   likewise: who leads now has a later epoch
 # UPTIME and UNTIL are centiseconds of /proc/uptime. KEY names what the order is about.
-# With "repair", a controller without a leader sends it once, and ORDER is the end of its log. It has no number
+# With the KIND "repair", a controller without a leader sends it once, and ORDER is the end of its log. It has no number
 # of its own, so it is not remembered.
+# "arm MARKER PORT,...|- GRACE_MS WATCHDOG|-" does not run the command, but leaves it to the warden, for the end of
+# MARKER's lease. "ends" marks a stop or demote: if it succeeds, the role ends. See role.sh.
 # The arguments "ocf:PROVIDER:TYPE" and ACTION are those of an OCF resource agent, which gets the
 # parameters in its environment; its "restart" is stop and start, and its "restart-promoted" demote, both
 # of these, and promote. "systemd:UNIT" and ACTION do the same for a unit, without parameters.
@@ -22,12 +25,23 @@ dir=/run/ephor
 say() { printf '%s\n' "$*"; }
 command -v allowed_command >/dev/null || allowed_command() { why=''; } # the gate has a list; -> $why not
 now() { read -r uptime rest </proc/uptime; uptime=${uptime%.*}${uptime#*.}; }
+has_expired() { [ -e "$role.expired" ] || [ -e "$role.stopped" ]; }
+recall_order() { # FILE -> $last $result
+    recall "$1"
+    last=${found%% *} since=${found##* } result=${found#* }; result=${result%% *}
+    case $last in ''|*[!0-9]*) last=0 ;; esac
+    case $since in ''|*[!0-9]*) since=$e ;; esac
+    # So far ahead is only a log that was restored or recovered: it has lost entries, and gives their numbers
+    # to other orders.
+    [ $((e - since)) -lt 500 ] || last=0
+}
 find_memory || { say "refused $why"; exit 1; }
 read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
 now; ready=$uptime
-say "ready $uptime $boot $epoch cluster"
-read -r e b until order key timeout argc paramc cluster repair || exit 1
+say "ready $uptime $boot $epoch,roles cluster"
+# shellcheck disable=SC2034 # role.sh reads the settings.
+read -r e b until order key timeout argc paramc cluster kind settings || exit 1
 paramc=${paramc:-0}
 case $e$until$order$timeout$argc$paramc in ''|*[!0-9]*) say "refused malformed numbers"; exit 1 ;; esac
 case $key in ''|*[!0-9A-Za-z._-]*) say "refused malformed key"; exit 1 ;; esac
@@ -56,6 +70,8 @@ while [ "$argc" -gt 0 ]; do # the words of the command alone
     argc=$((argc - 1))
 done
 shift "$paramc"
+role=$dir/roles/$key lock=$key
+[ "$kind" != arm ] || { read_role; check_stop_command "${1:-}"; lock=$key@role; }
 recall cluster
 if [ -n "${cluster:-}" ] && [ -n "$found" ] && [ "${found%% *}" != "$cluster" ]; then
     say "refused it belongs to cluster ${found#* }"; exit 1
@@ -63,21 +79,16 @@ fi
 if [ -e $dir/freeze ]; then say "refused this node is frozen: $dir/freeze is there"; exit 1; fi
 # One order at a time for each key, so that its memory is true.
 if command -v flock >/dev/null 2>&1; then
-    exec 9>>"$dir/order.$key.lock"
+    exec 9>>"$dir/order.$lock.lock"
     lock_within "$timeout" || { say "refused an earlier order still runs"; exit 1; }
 fi
 recall epoch; epoch=${found:-0}
 [ "$b" = "$boot" ] || { say "refused the node was restarted"; exit 1; }
 [ "$e" -ge "$epoch" ] || { say "outranked $epoch epoch $e is old, $epoch was seen (after a new installation, run there: cd $dir && rm -f epoch word order.*)"; exit 1; }
-recall "order.$key"
-last=${found%% *} since=${found##* } result=${found#* }; result=${result%% *}
-case $last in ''|*[!0-9]*) last=0 ;; esac
-case $since in ''|*[!0-9]*) since=$e ;; esac
-# So far ahead is only a log that was restored or recovered: it has lost entries, and gives their numbers
-# to other orders.
-[ $((e - since)) -lt 500 ] || last=0
+recall_order "order.$key"
+[ "$kind" != arm ] || last=-1
 if [ "$last" -gt "$order" ]; then say "refused a newer order was carried out (after a new installation, run there: cd $dir && rm -f epoch word order.*)"; exit 1; fi
-if [ "$last" -eq "$order" ] && [ "$repair" != repair ]; then
+if [ "$last" -eq "$order" ] && [ "$kind" != repair ]; then
     case $result in
     begun) say "unknown" ;;
     *) say "exit $result" ;;
@@ -86,18 +97,24 @@ if [ "$last" -eq "$order" ] && [ "$repair" != repair ]; then
 fi
 now
 [ "$uptime" -lt "$until" ] || { say "late"; exit 1; }
-[ "$repair" = repair ] || remember "order.$key" "$order begun $e" ||
+if [ "$kind" != arm ]; then
+    remember "order.$key@kind" "$kind" # The warden repeats its stop after an order that may start the service.
+    [ "$kind" = ends ] || ! has_expired ||
+        { say "refused the role has expired on this node: the service has to be stopped or demoted first"; exit 1; }
+fi
+[ "$kind" = repair ] || [ "$kind" = arm ] || remember "order.$key" "$order begun $e" ||
     { say "refused cannot write $dir/order.$key: is the disk full, or read-only?"; exit 1; }
 # The clock of a paused machine stands still, so no deadline stops a command that the leader has given up. Before one
 # discards data, it has to know whether the leader sent it after the previous one had ended: see databases.md.
 recall "order.$key@end"
-if [ "${found:-0}" -gt "$ready" ]; then
+if [ "${found:-0}" -gt "$ready" ] && [ "$kind" != arm ]; then
     export EPHOR_ORDER_OVERLAPS=yes
     case "${2:-}: $* " in # Behind sudo, su or docker, a script would not see that variable.
     rejoin:*) ;;
     *" rejoin "*) set -- /bin/sh -c 'echo "the previous command has only just ended: repeat the rejoin"; exit 1' ;;
     esac
 fi
+case ${1:-} in ocf:* | systemd:*) stopped_status=7 ;; *) stopped_status=0 ;; esac
 verb='' copies=''
 case ${1:-} in ocf:*)
     verb=$2
@@ -114,13 +131,14 @@ case ${1:-} in ocf:*)
 esac
 # During a shutdown, systemd has queued this stop behind the handover, which waits for this command.
 at_once=''
-[ ! -e $dir/leaving ] || at_once=--job-mode=ignore-dependencies
+[ ! -e $dir/leaving ] && [ "$kind" != arm ] || at_once=--job-mode=ignore-dependencies
 program=${1:-}
 # shellcheck disable=SC2154 # of agent.sh
 case "$program ${2:-}" in
 systemd:*) set -- /bin/sh -c "$systemd_agent" "${1#*:}" "${2:-}" "$key" $at_once ;;
 'systemctl stop' | *'/systemctl stop') shift; set -- "$program" $at_once "$@" ;;
 esac
+case $kind in arm) arm_role "$@" ;; ends) await_stop ;; esac
 limit=
 command -v timeout >/dev/null 2>&1 && limit="timeout -k 2 $timeout"
 # A daemon that the command leaves behind may keep our pipe: a reader of its own drains it then,
@@ -150,8 +168,11 @@ while kill -0 $reader 2>/dev/null && [ $n -lt 5 ]; do
     sleep 0.1 2>/dev/null || sleep 1
     n=$((n + 1))
 done
-[ "$repair" = repair ] || remember "order.$key" "$order $status $e"
+trouble=''
+case $kind:$status in ends:0 | "ends:$stopped_status") trouble=$(end_role) || status=1 ;; esac
+[ "$kind" = repair ] || remember "order.$key" "$order $status $e"
 cat "$out"
+[ -z "$trouble" ] || say "$trouble"
 rm -f "$pipe" "$out"
 case $verb in *promote*) count_copies ;; esac
 [ "$copies" != sole ] || say sole

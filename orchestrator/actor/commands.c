@@ -10,6 +10,7 @@
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
+#include "orchestrator/base/buf.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
@@ -34,7 +35,13 @@ static bool is_command(const struct pending_order *pending)
            pending->kind == EPHOR__ORDER_KIND__START || pending->kind == EPHOR__ORDER_KIND__STOP ||
            pending->kind == EPHOR__ORDER_KIND__PROMOTE ||
            pending->kind == EPHOR__ORDER_KIND__DEMOTE ||
-           pending->kind == EPHOR__ORDER_KIND__REJOIN || pending->kind == EPHOR__ORDER_KIND__DETACH;
+           pending->kind == EPHOR__ORDER_KIND__REJOIN ||
+           pending->kind == EPHOR__ORDER_KIND__DETACH || pending->kind == EPHOR__ORDER_KIND__ARM;
+}
+
+static bool is_end(const struct pending_order *pending)
+{
+    return pending->kind == EPHOR__ORDER_KIND__STOP || pending->kind == EPHOR__ORDER_KIND__DEMOTE;
 }
 
 static bool may_begin(const struct pending_order *pending)
@@ -69,6 +76,25 @@ static void end_undone(struct pending_order *pending, Ephor__Result result, cons
         ask_again(pending);
 }
 
+/* Appends the KIND of order.sh. Every stop ends a role, since an earlier policy may have armed one.
+ */
+static void add_kind(const struct pending_order *pending, struct buf *line)
+{
+    const Ephor__RoleLease *role = pending->order->role;
+    if (pending->is_repair) {
+        buf_text(line, " repair");
+    } else if (is_end(pending) && pending->ready.knows_roles) {
+        buf_text(line, " ends");
+    } else if (pending->kind == EPHOR__ORDER_KIND__ARM) {
+        buf_format(line, " arm %.*s %s", (int)strcspn(pending->address, "@"), pending->address,
+                   role->n_ports == 0 ? "-" : "");
+        for (size_t i = 0; i < role->n_ports; i++)
+            buf_format(line, "%s%u", i == 0 ? "" : ",", role->ports[i]);
+        buf_format(line, " %u %s", role->grace_ms,
+                   role->watchdog[0] == '\0' ? "-" : role->watchdog);
+    }
+}
+
 /* Answers the node with what is to be done there. If its clock is in doubt, that waits until a
  * quorum has confirmed our leadership. To ask the node again would not help: each answer may be
  * doubted, too. */
@@ -76,7 +102,7 @@ static void send_command(struct pending_order *pending)
 {
     const struct actor_node *node = actor_find_node(pending->actor, pending->node);
     const Ephor__Order *order = pending->order;
-    char line[CHANNEL_LINE_MAX], cluster[24] = "";
+    struct buf line;
     if (!may_begin(pending) || node == NULL || now_mono_ms() >= pending->deadline_ms) {
         ask_again(pending); /* commands_run knows how that ends */
         return;
@@ -85,14 +111,16 @@ static void send_command(struct pending_order *pending)
         return;
     if (pending->is_superseded) /* The node reports an earlier result, or that it is too late. */
         pending->ready.until_cs = 0;
+    buf_init(&line, CHANNEL_LINE_MAX);
+    buf_format(&line, "%" PRIu64 " %s %" PRId64 " %" PRIu64 " %s %u %zu %zu", pending->actor->term,
+               pending->ready.boot, pending->ready.until_cs,
+               pending->is_repair ? order->repair_index : pending->id, pending->service,
+               (order->timeout_ms + 999) / 1000, order->n_argv, order->n_params);
     if (pending->ready.takes_cluster)
-        text_format(cluster, sizeof(cluster), " %016" PRIx64, pending->actor->cluster);
-    text_format(line, sizeof(line), "%" PRIu64 " %s %" PRId64 " %" PRIu64 " %s %u %zu %zu%s%s",
-                pending->actor->term, pending->ready.boot, pending->ready.until_cs,
-                pending->is_repair ? order->repair_index : pending->id, pending->service,
-                (order->timeout_ms + 999) / 1000, order->n_argv, order->n_params, cluster,
-                pending->is_repair ? " repair" : "");
-    bool fits = channel_send(pending->channel, line);
+        buf_format(&line, " %016" PRIx64, pending->actor->cluster);
+    add_kind(pending, &line);
+    bool fits = !line.failed && channel_send(pending->channel, buf_string(&line));
+    buf_close(&line);
     for (size_t i = 0; i < order->n_argv && fits; i++)
         fits = channel_send(pending->channel, order->argv[i]);
     for (size_t i = 0; i < order->n_params && fits; i++)
@@ -102,7 +130,7 @@ static void send_command(struct pending_order *pending)
         end_command(pending, EPHOR__RESULT__RESULT_FAILED, "the command is too long");
 }
 
-/* ready UPTIME BOOT EPOCH cluster; gates of earlier versions do not say the last word. */
+/* ready UPTIME BOOT EPOCH,roles cluster; gates of earlier versions lack one or both abilities. */
 static void read_ready(struct pending_order *pending, char *rest)
 {
     char *save = NULL;
@@ -123,7 +151,14 @@ static void read_ready(struct pending_order *pending, char *rest)
     pending->ready.takes_cluster = wanted != NULL && strcmp(wanted, "cluster") == 0;
     pending->ready.until_cs = uptime_cs + (pending->deadline_ms - now_mono_ms()) / 10;
     text_copy(pending->ready.boot, sizeof(pending->ready.boot), boot);
-    send_command(pending);
+    pending->ready.knows_roles = pending->ready.takes_cluster && text_has_word(epoch, "roles");
+    /* An earlier gate would run the stop command at once. */
+    if (pending->kind == EPHOR__ORDER_KIND__ARM && !pending->ready.knows_roles)
+        end_undone(pending, EPHOR__RESULT__RESULT_REFUSED,
+                   "this node's gate is too old for role leases: renew it, see 'ephorctl config "
+                   "gate --program'");
+    else
+        send_command(pending);
 }
 
 /* What the status means; NULL: it does not tell. */
@@ -138,9 +173,7 @@ static const char *meaning_of(const struct pending_order *pending, int64_t statu
 /* What does not run is stopped, and leads nowhere: many agents say so instead of 0. */
 static bool is_done(const struct pending_order *pending, int64_t status)
 {
-    bool is_end =
-        pending->kind == EPHOR__ORDER_KIND__STOP || pending->kind == EPHOR__ORDER_KIND__DEMOTE;
-    return status == OCF_DONE || (status == OCF_NOT_RUNNING && is_end &&
+    return status == OCF_DONE || (status == OCF_NOT_RUNNING && is_end(pending) &&
                                   ocf_is_agent(pending->order->argv, pending->order->n_argv));
 }
 
@@ -189,6 +222,8 @@ static void on_line(void *data, const char *line)
         pending->is_sole = true;
     else if (text_starts_with(copy, "exit "))
         read_exit(pending, copy + 5);
+    else if (strcmp(copy, "expired") == 0)
+        end_command(pending, EPHOR__RESULT__RESULT_DECLINED, "the role has expired there");
     else if (strcmp(copy, "late") == 0)
         end_undone(pending, EPHOR__RESULT__RESULT_TOO_LATE, "");
     else if (strcmp(copy, "unknown") == 0)
@@ -219,7 +254,8 @@ void command_cancel(struct pending_order *pending)
 static void begin_command(struct pending_order *pending, struct actor_node *node)
 {
     static const struct channel_ops ops = {on_line, on_end};
-    if (pending->order->n_argv == 0) {
+    if (pending->order->n_argv == 0 ||
+        (pending->kind == EPHOR__ORDER_KIND__ARM && pending->order->role == NULL)) {
         end_command(pending, EPHOR__RESULT__RESULT_REFUSED, "no command is configured");
         return;
     }

@@ -18,12 +18,13 @@ struct pending_order { /* an order of the newest list, and what was done about i
     uint64_t id;
     char node[NAME_SIZE], service[NAME_SIZE], vip[NAME_SIZE];
     char address[ADDRESS_SIZE + INTERFACE_SIZE]; /* ADDRESS@INTERFACE */
-    bool is_marker;                              /* See base/lease_name.h. */
+    bool is_marker, is_role;                     /* See base/lease_name.h. */
     uint32_t lease_ms;
     uint32_t short_lease_ms; /* HOLD: see lease_short.h; 0: none */
     uint32_t sent_lease_ms;  /* HOLD: of the newest line that named it; 0: none did */
     uint32_t least_lease_ms; /* HOLD: that of the line that was answered at held_ms; likewise */
     bool serves;             /* RELEASE: clients are still served there */
+    bool dismisses;          /* RELEASE of a role: the node leaves its service alone */
     uint64_t heir_seq;       /* RELEASE: the first line that has the heir open its guard; 0: none */
     char heir[NAME_SIZE]; /* RELEASE: the node that is to open its guard for lease_ms; "": none */
     bool strict;          /* RELEASE: only the node's own word ends it */
@@ -62,7 +63,7 @@ struct pending_order { /* an order of the newest list, and what was done about i
     struct channel *channel;  /* of a command on the node while it runs */
     struct program *program;  /* of one on this machine, likewise */
     struct {                  /* what the node said first on this channel */
-        bool is_received, takes_cluster;
+        bool is_received, takes_cluster, knows_roles;
         char boot[BOOT_SIZE];
         int64_t until_cs; /* the deadline by its clock */
     } ready;

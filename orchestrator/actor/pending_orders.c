@@ -119,6 +119,7 @@ static struct pending_order *add_pending(struct actor *actor, const Ephor__Order
     struct lease_name name = lease_name_of(order->address, order->interface);
     text_format(pending->address, sizeof(pending->address), "%s@%s", name.address, name.interface);
     pending->is_marker = lease_is_marker(order->interface);
+    pending->is_role = lease_is_role(order->address);
     take_terms(pending, order);
     pending->first_version = actor->orders_version + 1;
     pending->since_ms = now_mono_ms();
@@ -206,6 +207,7 @@ void pending_orders_take(struct actor *actor, const Ephor__Orders *orders)
         pending->short_lease_ms = order->short_lease_ms;
         pending->is_superseded = order->superseded;
         pending->serves = order->serves;
+        pending->dismisses = order->dismisses;
         text_copy(pending->heir, sizeof(pending->heir), order->heir);
         announce_missed(pending, order->missed);
         provider_take(pending, order);

@@ -119,6 +119,20 @@ static void add_ports(json_t *lines, struct buf *line, const Ephor__VipPorts *po
         add_port(lines, line, ports->guarded[i]);
 }
 
+static void add_role(json_t *lines, struct buf *line, const Ephor__RoleLease *role)
+{
+    if (role == NULL)
+        return;
+    for (size_t i = 0; i < role->n_ports; i++)
+        add_port(lines, line, role->ports[i]);
+    buf_clear(line);
+    buf_text(line, "watchdog");
+    add_word(line, role->watchdog);
+    if (role->watchdog[0] != '\0')
+        add_line(lines, line);
+    add_command(lines, role->stop);
+}
+
 static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t service)
 {
     struct buf line;
@@ -132,6 +146,7 @@ static void add_addresses(json_t *lines, const Ephor__Policy *policy, uint32_t s
         buf_format(&line, "address %s %s", name.address, name.interface);
         add_line(lines, &line);
         add_ports(lines, &line, policy->vips[i]->ports);
+        add_role(lines, &line, policy->vips[i]->role);
     }
     buf_close(&line);
 }
@@ -162,6 +177,7 @@ static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ep
     buf_init(&line, LINE_MAX_BYTES);
     add_words(&line, "check", r->position);
     add_line(lines, &line);
+    add_command(lines, r->detach);
     if (r->verify != NULL) {
         add_words(&line, "check", r->verify);
         buf_format(&line, " %u", r->synchronous);
