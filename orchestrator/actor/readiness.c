@@ -226,6 +226,17 @@ static void ask_other_members(const struct actor_node *node)
     }
 }
 
+/* These commands stop and rewrite the server, so a failed verify says nothing about its settings.
+ */
+static bool is_being_changed(const struct actor_node *node)
+{
+    for (const struct pending_order *p = node->actor->pending; p != NULL; p = p->next)
+        if ((p->kind == EPHOR__ORDER_KIND__REJOIN || p->kind == EPHOR__ORDER_KIND__DEMOTE) &&
+            strcmp(p->node, node->name) == 0)
+            return true;
+    return false;
+}
+
 static void take_answer(struct actor_node *node, const char *why)
 {
     bool is_of_setup = node->inquiry.verify != NULL && why[0] != '\0';
@@ -234,7 +245,8 @@ static void take_answer(struct actor_node *node, const char *why)
     node->inquiry.is_amiss |= why[0] != '\0';
     if (why[0] == '\0')
         why = provider_validation_problem(node->actor, node->inquiry.member);
-    note(&node->actor->findings[node->inquiry.member], why, is_of_setup);
+    if (!is_of_setup || !is_being_changed(node))
+        note(&node->actor->findings[node->inquiry.member], why, is_of_setup);
     verify_end(node->inquiry.verify);
     node->inquiry.verify = NULL;
     go_on(node, next_member(node, node->inquiry.member + 1));
