@@ -140,11 +140,13 @@ check-outages: all
 check-upgrade: all
 	$(RUNNER) rest releases
 
-# Real database servers. N=rounds of the randomised test for each of them, SEED=its seed, DATABASE=postgres18 only one.
+# Real database servers. N=rounds of the randomised test for each of them, SEED=its seed, DATABASE=postgres18 only one,
+# DATABASE=postgres_unfenced only its rounds without fence devices, JOBS=labs side by side.
 .PHONY: check-databases
 check-databases: all
 	EPHOR_ROUNDS=$${N:-all} python3 $(srcdir)/tests/lab/run.py --build $(builddir) $${SEED:+--seed $$SEED} \
-	  --keep $(builddir)/lab-failures --limit $$(( $${N:-200} * 60 + 600 )) real_database_$${DATABASE:+$${DATABASE}_}
+	  --keep $(builddir)/lab-failures --limit $$(( $${N:-200} * 60 + 600 )) $${JOBS:+--jobs $$JOBS} \
+	  real_database_$${DATABASE:+$${DATABASE}_}
 
 # Some minutes of kill -9 with a history at the end; STORM=seconds.
 .PHONY: check-storm

@@ -3,8 +3,7 @@
 Clients write numbered rows through the service's address. In each round a lagging standby, careless administration, a
 planned operation and a fault overlap. After the repair, Ephor has to restore a primary with two standbys.
 
-    ONE-PRIMARY  no two members accept writes. Only an old primary that the test itself starts may do so, until Ephor
-                 demotes it
+    ONE-PRIMARY  no two members accept writes
     DATA-FIRST   with synchronous replication, or without a fault, no acknowledged row is missing. Otherwise the missing
                  rows fit into the loss that the journal reported, except those written after the primary's last reading
     LIVENESS     after the repair all members have the same rows
@@ -60,7 +59,7 @@ class Server:
         raise NotImplementedError
 
     def log_in(self, connection):
-        """Returns a session on this connected socket. This and the next three methods raise OSError for any failure."""
+        """Returns a session on this connected socket. This and the next four methods raise OSError for any failure."""
         raise NotImplementedError
 
     def insert(self, session, row):
@@ -71,6 +70,10 @@ class Server:
         raise NotImplementedError
 
     def accepts_writes(self, session):
+        raise NotImplementedError
+
+    def identify(self, session):
+        """Returns the member at the other end."""
         raise NotImplementedError
 
     def careless_acts(self):
@@ -90,11 +93,11 @@ class Server:
     def kill(self, n):
         kill(self.lab, n, *self.processes)
 
-    def connect(self, host, address="127.0.0.1", timeout_s=10):
+    def connect(self, host, address="127.0.0.1", timeout_s=10, handshake_s=0.5):
         """A session from the network of `host`, such as "n1" or "cli". On a node it works without the cable."""
         connection = socket_in(self.lab.ns(host))
         try:
-            connection.settimeout(min(timeout_s, 0.5))
+            connection.settimeout(min(timeout_s, handshake_s))
             connection.connect((address, self.port))
             connection.settimeout(timeout_s)
             return self.log_in(connection)
@@ -181,28 +184,21 @@ class PrimaryWatch(Loop):
     def __init__(self, server):
         self.server = server
         self.sessions = {}
-        self.excused = set()
         super().__init__(server.lab, 0.05)
 
     def accepts_writes(self, n):
         try:
             self.sessions[n] = self.sessions.get(n) or self.server.connect(f"n{n}", timeout_s=2)
-            if self.server.accepts_writes(self.sessions[n]):
-                return True
-            self.excused.discard(n)
+            return self.server.accepts_writes(self.sessions[n])
         except OSError:
             self.sessions.pop(n, None)
-        return False
+            return False
 
     def step(self):
-        primaries = [n for n in NODES if self.accepts_writes(n) and n not in self.excused]
+        primaries = [n for n in NODES if self.accepts_writes(n)]
         # The first one is asked again, because a whole move may have happened between two answers.
         claim(len(primaries) < 2 or not self.accepts_writes(primaries[0]),
               f"ONE-PRIMARY: the members {primaries} accept writes")
-
-    def excuse(self, *members):
-        with self.lock:
-            self.excused.update(members)
 
 
 FENCE_AGENT = """#!/bin/sh
@@ -263,7 +259,7 @@ def lag(rounds, primary, standby):
 
 
 def switchover(rounds, _, standby):
-    command = [os.path.join(rounds.lab.build, "ephorctl"), "--socket", rounds.lab.path("ctl.sock"), "switchover", "web",
+    command = [os.path.join(rounds.lab.build, "ephorctl"), "--socket", rounds.lab.socket, "switchover", "web",
                *random.choice(([], ["--to", f"n{standby}"])), "--yes"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as waiting:
         try:
@@ -313,15 +309,15 @@ def cut_cable(rounds, n):
 
 # ---------------------------------------------------------------- the driver
 
-# It records when a primary's position was read, and when a promotion began.
+# It records when a primary's position was read and from which address, and when a promotion began.
 RECORDER = """#!/bin/sh
 read -r began _ </proc/uptime
 [ "$3" != promote ] || echo "$began promote" >>/run/node/events
-[ "$3" != verify ] || exec /run/node/db "$@"
+case $3 in verify | halt) exec /run/node/db "$@" ;; esac
 [ "$3" = position ] || exec flock --close /run/node/lock /run/node/db "$@"
 answer=$(/run/node/db "$@") || exit
 echo "$answer"
-case $answer in primary*) echo "$began position" >>/run/node/events ;; esac
+case $answer in primary*) echo "$began position ${SSH_CLIENT%% *}" >>/run/node/events ;; esac
 """
 PATCH = "#!/bin/sh\n/run/node/server stop && /run/node/server start\n"
 
@@ -338,13 +334,17 @@ class Rounds:
             write(self.lab, n, "patch", PATCH, 0o755)
             write(self.lab, n, "events", "0 promote\n" if n == 1 else "")
             write(self.lab, n, "no-service", "")
-        self.lab.edit(('"/run/node/db",', '"/run/node/recorder",'))
+        self.lab.edit_all(('"/run/node/db",', '"/run/node/recorder",'))
+        self.begin()
+
+    def begin(self):
+        """Starts Ephor and the clients."""
         self.strip = PowerStrip(self.lab)
-        self.watch = PrimaryWatch(server)
+        self.watch = PrimaryWatch(self.server)
         self.lab.start()
         self.primary = self.wait_until_whole()
         numbers = itertools.count(1)
-        self.clients = [Client(server, numbers, self.acknowledged) for _ in range(2)]
+        self.clients = [Client(self.server, numbers, self.acknowledged) for _ in range(2)]
 
     # -- for acts
 
@@ -366,7 +366,7 @@ class Rounds:
         wait_for("the primary's position is read", lambda: self.count_readings(primary, begin, uptime()) >= 3, PATIENCE)
 
     def is_rolling(self):
-        return ((ask(self.lab.path("ctl.sock"), "roll") or {}).get("roll") or {}).get("state") == "running"
+        return ((ask(self.lab.socket, "roll") or {}).get("roll") or {}).get("state") == "running"
 
     def start_all(self):
         """As an operator would, or a node that boots."""
@@ -375,7 +375,6 @@ class Rounds:
             try:
                 self.server.connect(f"n{n}")
             except OSError:
-                self.watch.excuse(n)
                 self.server.start(n)
 
     # -- what has happened
@@ -384,8 +383,8 @@ class Rounds:
         with open(self.lab.path(f"n{n}", "events"), encoding="ascii") as f:
             return [float(line.split()[0]) for line in f if line.endswith(f" {kind}\n")]
 
-    def count_readings(self, n, begin, end):
-        return sum(begin < at < end for at in self.events(n, "position"))
+    def count_readings(self, n, begin, end, reader="10.77.0.1"):
+        return sum(begin < at < end for at in self.events(n, f"position {reader}"))
 
     def was_read(self, at):
         """Did Ephor know of a row that was acknowledged then? The answer to the last reading may have been lost."""
@@ -436,6 +435,9 @@ class Rounds:
         if advice:
             self.ctl(*advice.group(1).split(), "--yes")
 
+    def attend(self, n, primary):
+        self.server.attend(n, primary)
+
     def wait_until_whole(self):
         """Returns the primary."""
         def look():
@@ -449,7 +451,7 @@ class Rounds:
             primary = int(service["active"][1])
             for member in service["members"]:
                 if member["unready_reason"] and not member["active"]:
-                    self.server.attend(int(member["node"][1]), primary)
+                    self.attend(int(member["node"][1]), primary)
             return is_whole(self.lab, primary) and primary
         return wait_for("there is a primary with two standbys", look, 2 * PATIENCE, 0.25)
 
@@ -493,12 +495,16 @@ class Rounds:
         self.totals.update(lost=len(missing), promotions=sum(line["text"].startswith("chose ") for line in journal))
         self.journal_index = max((line["index"] for line in journal), default=self.journal_index)
 
-    def play(self, acts, has_fault):
+    def begin_acts(self, acts):
         begun = []
         for act, arguments in acts:
             begun.append(act(self, *arguments))
             next(begun[-1])
             time.sleep(random.choice((0, 0.1, 0.5, 1.5)))  # so that the next act meets this one at various stages
+        return begun
+
+    def play(self, acts, has_fault):
+        begun = self.begin_acts(acts)
         self.await_reaction(uptime())
         if random.random() < 0.5:
             self.accept_loss()
@@ -508,8 +514,6 @@ class Rounds:
                 self.start_all()
             next(act, None)
         self.check_rows(*self.wait_for_equal_rows(), has_fault)
-        with self.watch.lock:
-            self.watch.excused &= {n for n in NODES if n != self.primary}
 
     def run(self, count):
         seeds = [random.getrandbits(64) for _ in range(count)]
@@ -518,13 +522,18 @@ class Rounds:
             acts, has_fault = self.plan()
             text = f"round {number}: " + ", ".join(f"{act.__name__}{list(arguments)}" for act, arguments in acts)
             with open(self.lab.log_path, "a", encoding="utf-8") as log:
-                print(text, file=log)
+                print(time.strftime("%T"), text, file=log)
             try:
                 self.play(acts, has_fault)
             except Failed as e:
                 raise type(e)(f"{text}: {e}") from None
         print(f"{count} rounds, {self.totals['promotions']} promotions; {self.totals['lost']} of "
               f"{len(self.acknowledged) + self.totals['lost']} acknowledged rows were lost", end="")
+
+
+def divide_rounds(kind, full):
+    """The number of rounds for each mode of the server."""
+    return -(-(full if ROUNDS == "all" else int(ROUNDS)) // len(kind.modes))
 
 
 def add_rounds(kind):
@@ -539,7 +548,7 @@ def add_rounds(kind):
                    ('name = "lab";', 'name = "lab"; roll : { commands = [ "/run/node/patch" ]; };'))
         scenario(settings=f"{HASTY} flaps_max = 0;", edits=changes, settle=False, nodes=3, patient=True,
                  seconds=20 + count * ROUND_S, needs=kind.needs, tier="slow")(function)
-    count = -(-(kind.rounds if ROUNDS == "all" else int(ROUNDS)) // len(kind.modes))
+    count = divide_rounds(kind, kind.rounds)
     for mode in kind.modes:
         add(mode)
     return kind

@@ -7,8 +7,9 @@ import subprocess
 import sys
 
 from lab import TOP, VIP, claim, wait_for
+from patroni_cluster import Patroni
 from protocols import mongo_client
-from replicated import NODES, PATIENCE, add_user, in_background, pg_bin, psql, write
+from replicated import NODES, PATIENCE, in_background, psql
 from scenario import scenario
 
 
@@ -68,38 +69,7 @@ def real_database_mongodb_elects_and_the_address_follows(lab):
            lambda _, new: command(f"10.77.0.1{new}", {"replSetStepUp": 1}))
 
 
-@elected("http", needs=("patroni", "etcd", "psql", "curl"))
+@elected("http", needs=Patroni.needs)
 def real_database_patroni_elects_and_the_address_follows(lab):
-    def switch(old, new):
-        return succeeds("ip", "netns", "exec", lab.ns("cli"), "curl", "-f", "--noproxy", "*",
-                        f"http://10.77.0.1{old}:8008/switchover", "-d",
-                        json.dumps({"leader": f"n{old}", "candidate": f"n{new}"}))
-
-    def knows_version(n):
-        answer = subprocess.run(["ip", "netns", "exec", lab.ns("cli"), "curl", "-f", "--noproxy", "*",
-                                 f"http://10.77.0.1{n}:2379/version"], capture_output=True, timeout=120, check=False)
-        # A new cluster reports "not_decided", on which Patroni crashes, and then possibly the lowest version.
-        return answer.returncode == 0 and json.loads(answer.stdout)["etcdcluster"] not in ("not_decided", "3.0.0")
-
-    add_user(lab, "postgres")
-    peers = ",".join(f"n{n}=http://10.77.0.1{n}:2380" for n in NODES)
-    for n in NODES:
-        host = f"10.77.0.1{n}"
-        in_background(lab, n, f"etcd --name n{n} --data-dir /run/node/etcd --initial-cluster {peers} "
-                      f"--listen-peer-urls http://{host}:2380 --initial-advertise-peer-urls http://{host}:2380 "
-                      f"--listen-client-urls http://{host}:2379 --advertise-client-urls http://{host}:2379")
-        write(lab, n, "patroni.yml", json.dumps({
-            "scope": "lab", "name": f"n{n}", "etcd3": {"hosts": [f"{host}:2379"], "use_proxies": True},
-            "restapi": {"listen": "0.0.0.0:8008", "connect_address": f"{host}:8008"}, "watchdog": {"mode": "off"},
-            "bootstrap": {"dcs": {"ttl": 20, "loop_wait": 1, "retry_timeout": 9}, "initdb": ["no-locale"]},
-            "postgresql": {"listen": "0.0.0.0:5432", "connect_address": f"{host}:5432", "bin_dir": pg_bin(),
-                           "data_dir": "/run/node/data/pg", "pgpass": "/run/node/data/pgpass",
-                           "parameters": {"unix_socket_directories": "/run/node/data", "shared_buffers": "8MB"},
-                           "basebackup": {"checkpoint": "fast"},
-                           "pg_hba": ["host all,replication all all trust"],
-                           "authentication": {"superuser": {"username": "postgres"},
-                                              "replication": {"username": "replicator"}}}}))
-    for n in NODES:
-        wait_for(f"etcd on n{n} knows the version of its cluster", lambda: knows_version(n), PATIENCE, 0.2)
-        in_background(lab, n, "setpriv --reuid=postgres env -i -C / PATH=/usr/bin patroni /run/node/patroni.yml")
-    follow(lab, lambda: succeeds(*psql(lab, VIP), "-c", "CREATE TABLE t (); DROP TABLE t"), switch)
+    patroni = Patroni(lab, {"ttl": 20, "loop_wait": 1, "retry_timeout": 9})
+    follow(lab, lambda: succeeds(*psql(lab, VIP), "-c", "CREATE TABLE t (); DROP TABLE t"), patroni.switch)

@@ -135,6 +135,7 @@ class Lab:
         self.invariants = []  # functions that check_invariants calls, however the scenario ends
         self.longest_pause_ms = 0
         self.port = free_port()
+        self.socket = self.path("ctl.sock")  # of the controller that ctl, status and journal ask
         self.log_path = os.path.join(self.dir, "ephord.log")
         self.env = dict(os.environ, LAB_PREFIX=prefix, NO_COLOR="1",
                         EPHORD=os.path.join(build, "ephord"),
@@ -285,7 +286,7 @@ class Lab:
     # -- ephorctl
 
     def ctl(self, *args, check=True):
-        command = [os.path.join(self.build, "ephorctl"), "--socket", self.path("ctl.sock"), *args]
+        command = [os.path.join(self.build, "ephorctl"), "--socket", self.socket, *args]
         done = subprocess.run(command, capture_output=True, text=True, timeout=HANG_S, check=False,
                               env=self.env)
         if check and done.returncode != 0:
@@ -293,7 +294,7 @@ class Lab:
         return done
 
     def try_status(self):
-        return ask(self.path("ctl.sock"), "status")
+        return ask(self.socket, "status")
 
     def status(self):
         return wait_for("a status", self.try_status)
@@ -323,7 +324,7 @@ class Lab:
         return " / ".join(f"{p['object']}: {p['text']}" for p in self.status()["problems"])
 
     def journal(self):
-        journal = ask(self.path("ctl.sock"), "journal?count=1000&object=")
+        journal = ask(self.socket, "journal?count=1000&object=")
         claim(journal is not None, "there is no journal")
         return journal["lines"]
 

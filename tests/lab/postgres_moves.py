@@ -32,10 +32,10 @@ def moves(synchronous, max_lag):
             for n in NODES:
                 write(lab, n, "patch", PATCH, 0o755)
                 write(lab, n, "trouble", "")
-            watch = PrimaryWatch(server)
+            PrimaryWatch(server)
             lab.start()
             wait_until_whole(lab, 1)
-            function(lab, server, watch)
+            function(lab, server)
         set_up.__name__ = function.__name__
         changes = (*edits(5432, f'interval = "500ms"; synchronous = {synchronous}; max_lag = {max_lag}; '
                                 f"{Postgres.replication}"),
@@ -97,7 +97,7 @@ def claim_all_rows(server):
 
 
 @moves(synchronous=1, max_lag=0)
-def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replication(lab, server, _):
+def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replication(lab, server):
     lose_primary_with_only_copy(lab, server)
     lab.lab("power", 1, "on")
     server.start(1)
@@ -108,10 +108,9 @@ def real_database_postgres_keeps_rows_from_a_time_without_synchronous_replicatio
 
 
 @moves(synchronous=1, max_lag=0)
-def real_database_postgres_keeps_rows_of_a_primary_that_returns_unnoticed(lab, server, watch):
+def real_database_postgres_keeps_rows_of_a_primary_that_returns_unnoticed(lab, server):
     """A person has declared n1 to be off, and the standbys reach it again before Ephor does."""
     lose_primary_with_only_copy(lab, server)
-    watch.excuse(1)
     lab.lab("cut", 1)
     lab.lab("power", 1, "on")
     hide_from_controller(lab, 1)
@@ -125,7 +124,7 @@ def real_database_postgres_keeps_rows_of_a_primary_that_returns_unnoticed(lab, s
 
 
 @moves(synchronous=1, max_lag=5000)
-def real_database_postgres_commits_throughout_a_roll(lab, server, _):
+def real_database_postgres_commits_throughout_a_roll(lab, server):
     start_roll(lab, "--parallel", "auto")
     for row in NODES:
         n = wait_for_patch(lab)
@@ -152,7 +151,7 @@ def real_database_postgres_commits_throughout_a_roll(lab, server, _):
 
 
 @moves(synchronous=0, max_lag=1048576)
-def real_database_postgres_has_one_primary_during_maintenance(lab, server, watch):
+def real_database_postgres_has_one_primary_during_maintenance(lab, server):
     # A drain avoids the standby that has stalled within max_lag, although its priority is higher.
     hold_back(lab, 2, 1)
     server.ask(1, "INSERT INTO t VALUES (1)")
@@ -173,7 +172,6 @@ def real_database_postgres_has_one_primary_during_maintenance(lab, server, watch
 
     # The old primary boots during its maintenance.
     lab.ctl("maintenance", "n3", "--yes")
-    watch.excuse(3)
     lab.lab("cut", 3)
     lab.lab("power", 3, "on")
     server.ask(3, "SELECT 1")

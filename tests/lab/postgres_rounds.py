@@ -73,6 +73,9 @@ class Postgres(Server):
     def accepts_writes(self, session):
         return session.query("SELECT pg_is_in_recovery()") == ["f"]
 
+    def identify(self, session):
+        return int(session.query("SELECT pg_read_file('/proc/sys/kernel/hostname')")[0][1])
+
     def ask(self, n, *statements):
         """On a member, or with n=None through the service's address. Repeats them until they succeed."""
         def attempt():

@@ -21,10 +21,12 @@ NODES = (1, 2, 3)
 PATIENCE = 90
 
 
+def command(verb):
+    return f'[ "/run/node/db", "-f", "/run/node/db.conf", "{verb}" ]'
+
+
 def edits(port, replication=""):
     """web runs on three nodes, and /run/node/db has its commands."""
-    def command(verb):
-        return f'[ "/run/node/db", "-f", "/run/node/db.conf", "{verb}" ]'
     return (('checks = [ "ping", "load" ]; };', "};"),
             ("nodes : {", 'nodes : { n3 : { address = "10.77.0.13"; };'),
             ("priority = 50; }", 'priority = 50; }, { node = "n3"; priority = 10; }'),
@@ -71,10 +73,10 @@ def nft(lab, n, rules):
     subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "-f", "-"], input=rules, text=True, check=True)
 
 
-def hold_back(lab, standby, primary):
-    """The standby receives nothing from the primary's node."""
+def hold_back(lab, standby, primary, port=None):
+    """The standby receives nothing from the primary's node, or from one of its ports."""
     nft(lab, standby, f"""table ip lag {{ chain lost {{ type filter hook input priority 0;
-        ip saddr 10.77.0.1{primary} drop; }}; }}""")
+        ip saddr 10.77.0.1{primary} {f"tcp sport {port}" if port else ""} drop; }}; }}""")
 
 
 def let_through(lab, standby):

@@ -140,6 +140,9 @@ class MysqlFamily(ScriptedServer):
     def accepts_writes(self, session):
         return session.ask("SHOW GLOBAL VARIABLES LIKE 'read_only'")[0]["Value"] == "OFF"
 
+    def identify(self, session):
+        return int(session.ask("SELECT @@server_id AS n")[0]["n"])
+
     def connect_as_admin(self, n):
         connection = socket_in(self.lab.ns(f"n{n}"))
         connection.settimeout(PATIENCE)

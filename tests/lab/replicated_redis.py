@@ -48,7 +48,8 @@ class Redis(ScriptedServer):
     can_go_back = True  # a standby that is promoted right after its restart begins a new history
 
     def configure(self, n, primary):
-        write(self.lab, n, "redis.conf", CONFIGURATION + (f"replicaof 10.77.0.1{primary} 6379\n" * (n != primary)))
+        source = f"replicaof 10.77.0.1{primary} 6379\n" * (n != primary)
+        write(self.lab, n, "redis.conf", f"{CONFIGURATION}syslog-ident {n}\n{source}")
 
     def set_up(self):
         install(self.lab, "redis", f"client={self.client} patience=30\n{START_SERVER}")
@@ -70,6 +71,9 @@ class Redis(ScriptedServer):
 
     def accepts_writes(self, session):
         return "slave_read_only:1" not in session.ask("INFO replication")
+
+    def identify(self, session):
+        return int(session.ask("CONFIG GET syslog-ident")[1])
 
     def ask(self, n, *commands):
         """Returns the answer to the last one."""

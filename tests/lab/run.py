@@ -32,6 +32,7 @@ import clouds  # noqa: E402,F401
 import dashboards  # noqa: E402,F401
 import database_fencing  # noqa: E402,F401
 import database_restarts  # noqa: E402,F401
+import database_unfenced  # noqa: E402,F401
 import diagnosis  # noqa: E402,F401
 import discovery  # noqa: E402,F401
 import distribution  # noqa: E402,F401
