@@ -43,6 +43,13 @@ bench-failsafe: all
 	python3 $(srcdir)/tests/bench/failsafe.py --build $(builddir) --runs $${RUNS:-10} --off $${OFF:-600} \
 	  $${BENCH_BRIEF:+--brief} $${PARTS:-}
 
+# PostgreSQL without fence devices, compared with Patroni; needs root and an idle machine; 10 minutes. Only some:
+# TOOLS="ephor patroni_sync".
+.PHONY: bench-databases
+bench-databases: all
+	python3 $(srcdir)/tests/bench/bench_databases.py --build $(builddir) $${JOBS:+--jobs $$JOBS} \
+	  $${BENCH_BRIEF:+_sync} $${TOOLS:-}
+
 # What clients and receivers notice in the situations of tests/situations/table.py, compared with Keepalived and with
 # a fixed address; needs root and an idle machine. Only some: ROWS="weather duplicate-vip" TOOLS=ephor.
 FAST_TESTS += tests/situations/test_scores.py

@@ -22,10 +22,11 @@ from outcome import CRASH, EXIT_LATE, EXIT_SKIP  # noqa: E402
 
 BRIEF = bool(os.environ.get("BENCH_BRIEF"))
 BRIEF_MAX_S = 300  # for one that ignores BENCH_BRIEF; others take seconds, on a very busy machine two minutes
+TITLES = ("what", "value", "competitor", "ratio", "goal")
 
 # What provides a competitor; all others are part of the benchmark.
 PACKAGES = {"Nagios 4": "nagios4-core", "Nagios 4 page": "nagios4-core nagios4-cgi", "Icinga 2": "icinga2-bin",
-            "Prometheus": "prometheus prometheus-blackbox-exporter",
+            "Prometheus": "prometheus prometheus-blackbox-exporter", "Patroni": "patroni python3-etcd etcd-server",
             "HAProxy": "haproxy", "blackbox exporter": "prometheus-blackbox-exporter",
             "libraft": "libraft-dev", "Keepalived, 1 s": "keepalived", "Keepalived, 0.1 s": "keepalived"}
 
@@ -59,6 +60,17 @@ def compare_failovers(what: str, goal: float | None = None, unit: str = "ms") ->
     return [Measure("bench-failover", what, unit, f"Ephor {what}", slow, f"{slow} {what}", goal),
             Measure("bench-failover", what, unit, f"Ephor {what}", fast, f"{fast} {what}"),
             Measure("bench-failover", f"{what}, fast profile", unit, f"Ephor, fast {what}", fast, f"{fast} {what}")]
+
+
+def compare_databases() -> list[Measure]:
+    def list_goals(share: float, rows: float) -> list[tuple[str, str, float | None]]:
+        return [*((f"{what}{where}", "s", share) for what in ("power loss", "cut off") for where in ("", ", leader")),
+                ("switchover", "s", 1), ("server killed", "s", 1), ("controllers killed", "s", None),
+                ("failed writes", "", 0), ("rows lost", "", rows), ("second primary's rows", "", 0)]
+    return [Measure("bench-databases", f"PostgreSQL, {mode}: {what}", unit, f"Ephor, {mode}: {what}", "Patroni",
+                    f"Patroni, {mode}: {what}", goal)
+            for mode, goals in (("sync", list_goals(0.2, 0)), ("async", list_goals(0.333, 0.99)))
+            for what, unit, goal in goals]
 
 
 def compare_failsafe() -> list[Measure]:
@@ -150,6 +162,7 @@ MEASURES = (
     Measure("bench-discovery", "discovery: checks over 100 ms late", "", "Ephor late", "Ephor, a tenth",
             "Ephor, a tenth late", 0),
     *compare_failsafe(),
+    *compare_databases(),
     *(Measure("bench-situations", f"time lost in situations: {group}, {ours}", "s", f"{group}, {ours}", competitor,
               f"{group}, {theirs}")
       for group, ours in (("faults", "ephor"), ("weather", "ephor"), ("weather", "pair"))
@@ -263,7 +276,7 @@ def summarize(build: str, benchmarks: list[str]) -> bool:
     is_well = True
     if BRIEF:
         print("BENCH_BRIEF is set: sizes are tiny, and the figures only show that this works")
-    print_line(("what", "value", "competitor", "ratio", "goal"))
+    print_line(TITLES)
     for benchmark in benchmarks:
         outcome = run(build, benchmark)
         for measure in MEASURES:

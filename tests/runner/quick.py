@@ -9,7 +9,8 @@ import sys
 from runner.jobs import PROCESSORS, TESTS, TOP, Job, as_owner
 
 Parts = dict[str, list[Job]]
-SLOW_BENCHMARKS = {"bench-situations": 40}  # Even a brief run takes so many seconds, so not every share has it.
+# Even a brief run takes so many seconds, so not every share has them.
+SLOW_BENCHMARKS = {"bench-situations": 40, "bench-databases": 100}
 COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, which counts its work.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
