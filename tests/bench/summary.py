@@ -26,7 +26,7 @@ TITLES = ("what", "value", "competitor", "ratio", "goal")
 
 # What provides a competitor; all others are part of the benchmark.
 PACKAGES = {"Nagios 4": "nagios4-core", "Nagios 4 page": "nagios4-core nagios4-cgi", "Icinga 2": "icinga2-bin",
-            "Prometheus": "prometheus prometheus-blackbox-exporter", "Patroni": "patroni python3-etcd etcd-server",
+            "Prometheus": "prometheus prometheus-blackbox-exporter",
             "HAProxy": "haproxy", "blackbox exporter": "prometheus-blackbox-exporter",
             "libraft": "libraft-dev", "Keepalived, 1 s": "keepalived", "Keepalived, 0.1 s": "keepalived"}
 

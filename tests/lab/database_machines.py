@@ -22,10 +22,11 @@ class Machines:
 
     def signal_all(self, n, number):
         """Returns the processes of the machine."""
-        pids = set(subprocess.check_output(["ip", "netns", "pids", self.lab.ns(f"n{n}")]).split())
+        pids = set(map(int, subprocess.check_output(["ip", "netns", "pids", self.lab.ns(f"n{n}")]).split()))
+        pids -= {tool.process.pid for _, tool in self.lab.samplers()}  # They only visit its network.
         for pid in pids:
             with contextlib.suppress(ProcessLookupError):
-                os.kill(int(pid), number)
+                os.kill(pid, number)
         return pids
 
     def pause(self, n):

@@ -127,8 +127,8 @@ class UnfencedRounds(Rounds):
 
     def attend(self, n, primary):
         """MySQL cannot discard transactions, so a member that has diverged is rebuilt."""
-        if isinstance(self.server, Mysql):
-            super().attend(n, primary)
+        if isinstance(self.server, Mysql) and self.server.attend(n, primary):
+            self.totals.update(rebuilt=1)
 
     def count_readings(self, n, begin, end):
         """Either of the other controllers may lead after this machine is lost."""
@@ -170,6 +170,7 @@ class UnfencedRounds(Rounds):
 
     def reported_loss(self, journal):
         for line in journal:
+            claim("went back" not in line["text"], f"NO-PERSON: {line['text']}")
             claim(super().reported_loss([line]) <= self.server.max_lag, f"DATA-FIRST: beyond max_lag: {line['text']}")
         return super().reported_loss(journal)
 
@@ -185,7 +186,7 @@ class UnfencedRounds(Rounds):
         since, lost = uptime(), victim if fault in LOST_MACHINES else None
         if self.must_recover:
             self.await_clients(lambda: any(ack.member != lost for ack in self.clients.sent_since(since, "vip")))
-            self.totals.update(unattended=lost == self.primary)
+            self.totals.update(unattended=int(lost == self.primary))
         elif self.is_brief:
             time.sleep(random.uniform(0, BRIEF_MAX_S))
         else:
@@ -201,7 +202,8 @@ class UnfencedRounds(Rounds):
 
     def run(self, count):
         super().run(count)
-        print(f"; {self.totals['unattended']} lost primaries had to be replaced before the repair", end="")
+        print(f"; {self.totals['unattended']} lost primaries had to be replaced before the repair, "
+              f"{self.totals['rebuilt']} members to be rebuilt", end="")
 
 
 def fencing_settings(port, synchronous):

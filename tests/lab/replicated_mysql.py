@@ -186,6 +186,8 @@ class MysqlFamily(ScriptedServer):
         with contextlib.suppress(OSError):
             if self.accepts_writes(self.connect(f"n{primary}")) and self.needs_rebuild(n, primary):
                 self.rebuild(n, primary)
+                return True
+        return False
 
     def needs_rebuild(self, n, primary):
         return self.has_applier_error(n) or self.has_more(n, primary)
