@@ -9,6 +9,8 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -16,7 +18,9 @@
 enum {
     LOCAL_PATIENCE_MS = 10000, /* for this machine, which has no connect_timeout */
     UNREACHABLE_MS = 2000,     /* an acquire that waits for a session this long is reported */
-    SLOW_MAX = 2,              /* doublings of the time that a node gets */
+    RESTART_MS = 500,          /* The whole node may be dying, so a restart gets little time. */
+    RESTART_AGAIN_MS = 5000,
+    SLOW_MAX = 2, /* doublings of the time that a node gets */
 };
 
 static const char no_answer[] = "the lease channel does not answer";
@@ -43,11 +47,25 @@ static void on_line(void *data, const char *line)
     beat_rest_if_idle(node->actor);
 }
 
+/* A new login may take longer than a lease, so a killed ephor-node is started in the same session.
+ */
 static void on_end(void *data, const char *text)
 {
     struct actor_node *node = data;
+    bool is_repeated =
+        node->restarted_ms > 0 && now_mono_ms() - node->restarted_ms < RESTART_AGAIN_MS;
     node->lease = NULL;
-    node_lost(node, text);
+    if (node->phase != NODE_OPEN || !node->has_program || is_repeated ||
+        !text_starts_with(text, "ended by signal")) {
+        node_lost(node, text);
+        return;
+    }
+    log_warning("lease", "%s: ephor-node was %s, and is started again", node->name, text);
+    timer_stop(node->beat);
+    node->phase = NODE_OPENING;
+    node->held_count = 0;
+    reopen(node);
+    node->restarted_ms = node->sent_ms;
 }
 
 static bool needs_lease_loop(const struct actor_node *node)
@@ -101,7 +119,8 @@ static int64_t longest_patience_ms(const struct actor_node *node)
 static void check_start(struct actor_node *node, int64_t now_ms)
 {
     int64_t waited_ms = now_ms - node->sent_ms;
-    if (waited_ms > longest_patience_ms(node) << SLOW_MAX)
+    bool is_restart = node->sent_ms == node->restarted_ms;
+    if (waited_ms > (is_restart ? RESTART_MS : longest_patience_ms(node) << SLOW_MAX))
         node_lost(node, no_answer);
     else if (waited_ms > longest_patience_ms(node) && node->told != REACH_TOLD_DOWN)
         node_report_reach(node, false, no_answer);

@@ -100,9 +100,10 @@ struct actor_node {
     uint16_t port;
     bool is_local, uses_sudo;
     int64_t connect_timeout_ms;
-    bool is_listed;      /* scratch while a policy is merged */
-    enum node_duty duty; /* by the policy, or higher since an order named the node */
-    bool is_watched;     /* The lease channel leads to watch.sh, which only reports the time. */
+    bool is_listed;       /* scratch while a policy is merged */
+    enum node_duty duty;  /* by the policy, or higher since an order named the node */
+    int64_t restarted_ms; /* A killed ephor-node was last started again then; 0 if never. */
+    bool is_watched;      /* The lease channel leads to watch.sh, which only reports the time. */
     enum node_phase phase;
     struct ssh *ssh;
     struct channel *lease;
