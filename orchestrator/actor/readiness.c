@@ -23,6 +23,7 @@
 #include "orchestrator/core/core.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/machine/policy/policy_sites.h"
 #include "orchestrator/sys/now.h"
 
@@ -147,8 +148,10 @@ static bool ask_member(struct actor_node *node)
     const Ephor__Policy *policy = node->actor->policy;
     uint32_t number = node->actor->findings[node->inquiry.member].service;
     Ephor__Service *service = actor_service_of(node->actor, node->inquiry.member);
-    const Ephor__Action *const actions[] = {service->start, service->stop, service->restart,
-                                            service->promote, service->demote};
+    const Ephor__Replication *replication = policy_replication_of(policy, number);
+    const Ephor__Action *const actions[] = {
+        service->start,   service->stop,   service->restart,
+        service->promote, service->demote, replication == NULL ? NULL : replication->detach};
     char line[CHANNEL_LINE_MAX], end[CHANNEL_LINE_MAX] = "end";
     bool fits = true, has_address = false, has_provider = false;
     for (size_t i = 0; i < policy->n_vips && fits; i++) {
@@ -162,6 +165,8 @@ static bool ask_member(struct actor_node *node)
             lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
         text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
         fits = channel_send(node->inquiry.channel, line);
+        if (fits && policy->vips[i]->role != NULL)
+            fits = ask_command(node->inquiry.channel, policy->vips[i]->role->stop);
     }
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]) && fits; i++)
         fits = ask_command(node->inquiry.channel, actions[i]);
