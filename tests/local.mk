@@ -103,6 +103,7 @@ check-kernel: ephor-node
 	for suite in $${RELEASES:-bookworm}; do \
 	  $(srcdir)/tests/platforms/kernel.sh $(builddir)/kernels $$suite \
 	    sh -c "$${RUN:-/usr/bin/python3 $(srcdir)/tests/actor/test_kernel_guard.py}" || exit; \
+	  [ -n "$$RUN" ] || $(srcdir)/tests/actor/test_watchdog.py --boot $(builddir)/kernels $$suite || exit; \
 	done
 
 # The example of doc/from-pacemaker.md on two emulated machines.

@@ -38,7 +38,7 @@ start_warden() { # -> $why
         why="cannot start the warden: $(systemd-run --no-ask-password --no-block --collect --unit="ephor-warden-$uptime-$$" \
             --description="Ephor warden of role leases" -p DefaultDependencies=no -p IgnoreOnIsolate=yes \
             -p RefuseManualStop=yes -p KillMode=process -p Restart=always -p RestartPreventExitStatus=0 \
-            -p RestartSec=100ms -p StartLimitIntervalSec=0 "$warden" --warden 2>&1 </dev/null)"
+            --slice=-.slice -p RestartSec=100ms -p StartLimitIntervalSec=0 "$warden" --warden 2>&1 </dev/null)"
     else
         why="the role lease needs setsid: install util-linux"
         command -v setsid >/dev/null || return 1
@@ -146,6 +146,7 @@ end_role() (
     [ "$order" -gt "$last" ] || exit 0
     [ -e "$role.new" ] || [ -e "$role.armed" ] || has_expired || exit 0
     rm -f "$role.new"
+    await_stop
     why="cannot write $dir"
     true >"$role.end" && await_warden "$role.end" || { say "| cannot end the role: $why"; exit 1; }
 )

@@ -4,6 +4,7 @@
 That systemd is a user's manager with a /run and a cgroup of its own, which listens where systemctl expects PID 1."""
 import contextlib
 import os
+import signal
 import subprocess
 import sys
 
@@ -11,6 +12,7 @@ sys.dont_write_bytecode = True
 import test_check as check  # noqa: E402
 import test_ready as ready  # noqa: E402
 import test_scripts as scripts  # noqa: E402
+import test_warden as warden  # noqa: E402
 from test_gate import Gated, install, order, there, write  # noqa: E402
 from test_scripts import STATE, claim, needs, wait_for  # noqa: E402
 
@@ -31,7 +33,8 @@ def node_with_systemd(shell):
         manager = subprocess.Popen(
             ["nsenter", f"--mount={scripts.MOUNTS}", f"--net=/run/netns/{scripts.NS}", "sh", "-c",
              f"echo $$ >{CGROUP}/cgroup.procs && exec env -i HOME=/run XDG_RUNTIME_DIR=/run "
-             f"SYSTEMD_UNIT_PATH=/run/systemd/transient:{UNITS} {SYSTEMD} --user --log-target=null"])
+             f"SYSTEMD_UNIT_PATH=/run/systemd/transient:/run/.config/systemd/user:{UNITS} "
+             f"{SYSTEMD} --user --log-target=null"])
         try:
             wait_for("systemd runs", lambda: there("systemctl", "is-system-running").returncode == 0)
             install(shell, "command *", "check *")
@@ -128,6 +131,31 @@ def test_a_unit_runs_until_the_handover_stops_it(shell):
     claim(monitor(shell, "web").status == 0, "it was stopped before the handover")
     act(shell, "web", "stop")
     expect(shell, "web", 7)
+
+
+def test_systemd_keeps_the_warden_through_signals_and_a_shutdown(shell):
+    def units():
+        return there("systemctl", "list-units", "--all", "--no-legend", "ephor-warden-*").stdout
+    warden.install()
+    scripts.run_there(f"mount --bind /proc/$(head -n 1 {CGROUP}/init.scope/cgroup.procs) /proc/1")
+    define("db", f"ExecStart={FOREVER}", "Slice=-.slice", "[Unit]", "DefaultDependencies=no",
+           "[Install]", "WantedBy=default.target")
+    p = warden.grant()
+    scripts.run_there(f"cd /run; mkdir -p .config/systemd/user/default.target.wants; "
+                      f"ln -s {UNITS}/db.service .config/systemd/user/default.target.wants")
+    warden.arm("systemd:db", "stop", shell=shell, expect="systemctl disable db")
+    scripts.run_there("rm -r /run/.config/systemd/user/default.target.wants")
+    warden.arm("systemd:db", "stop", shell=shell)
+    act(shell, "db", "start")
+    for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP) * 2:
+        warden.replace_warden(number)
+    write(f"{UNITS}/off.target", "[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n")
+    scripts.run_there(f"touch {STATE}/leaving; systemctl start off.target")
+    claim("running" in units() and warden.is_open() and monitor(shell, "db").status == 0, units())
+    warden.release(p)
+    expect(shell, "db", 7)
+    warden.end(shell=shell)
+    wait_for("its unit is gone", lambda: not units())
 
 
 if __name__ == "__main__":

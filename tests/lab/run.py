@@ -77,6 +77,7 @@ import recipes  # noqa: E402,F401
 import probes  # noqa: E402,F401
 import recovery  # noqa: E402,F401
 import replay  # noqa: E402,F401
+import role_lease  # noqa: E402,F401
 import rolling  # noqa: E402,F401
 import replicated  # noqa: E402,F401
 import replicated_mysql  # noqa: E402,F401

@@ -63,6 +63,7 @@ def list_parts(build: str) -> Parts:
             "contracts": list_contracts(build),
             "agents": [script(build, "agent_systemd", 15, "actor/test_systemd_agent.py"),
                        script(build, "agent_scores", 5, "actor/test_scores.py")],
+            "warden": [script(build, "warden", 45, "actor/test_warden.py")],
             "mongodb": [script(build, "real_database_mongodb_checks", 40, "protocols/test_mongodb.py")],
             "providers": [script(build, f"providers_{side.lower()}", 20, "providers/test_included.py", side)
                           for side in ("StandIn", "Bind", "Knot", "Moto")],

@@ -64,6 +64,8 @@ SUBJECTS = {
                         "lab/probes "
                         "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/*"),
     "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
+    "roles": Subject("actions/node/ actions/scripts/role actions/scripts/order *role_lease actor/commands",
+                     "warden agent_systemd lab/role_lease"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
                      "lab/first_steps tutorial_* ansible_*"),
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
