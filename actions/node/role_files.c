@@ -16,7 +16,7 @@ static const char *const suffixes[] = {
 
 struct role_path role_path_of(const char *name, enum role_file file)
 {
-    struct role_path path;
+    struct role_path path = {""};
     text_format(path.text, sizeof(path.text), "%s%s", name, suffixes[file]);
     return path;
 }
