@@ -275,3 +275,32 @@ TEST(test_a_new_history_is_a_loss_unless_it_continues_the_whole_old_one, .rows =
            "standby a:100", "standby a:100");
     ck_assert_int_eq(replication_at(b.core, 0)->lost.is_known, _i);
 }
+
+TEST(test_a_switchover_that_loses_its_primary_becomes_a_failover)
+{
+    begin_synchronous(1, PRIMARY);
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    lose_primary();
+    bench_done(&b, ORDER_DETACH, "n2");
+    bench_done(&b, ORDER_DETACH, "n3");
+    confirm("", "standby 101", "standby 102");
+    ck_assert_str_eq(promoted(), "n3");
+    bench_done(&b, ORDER_PROMOTE, "n3");
+    bench_reach(&b, "n1", true);
+    bench_end(&b, ORDER_DEMOTE, "n1", RESULT_FAILED);
+    bench_wait(&b, REJOIN_AGAIN_MS);
+    ck_assert_uint_ne(bench_order(&b, ORDER_DEMOTE, "n1"), 0);
+}
+
+TEST(test_a_primary_that_is_back_with_more_data_keeps_its_role)
+{
+    begin_leased(0, PRIMARY, RESULT_DONE);
+    lose_primary();
+    bench_wait(&b, 100);
+    bench_reach(&b, "n1", true);
+    bench_say(&b, 1, 0, STATE_OK);
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    bench_wait(&b, CATCH_UP_BRIEFLY_MS);
+    confirm("standby 105", STANDBY, STANDBY);
+    ck_assert_int_eq(web()->target, 0);
+}

@@ -59,6 +59,15 @@ void isolation_begin(struct core *core, int32_t service, const char *why, struct
         r->detaching = DETACHING_UNUSED;
 }
 
+/* A planned move whose primary is lost on the way has become a failover. */
+static void give_up_plan(struct replication *r)
+{
+    if (r == NULL || !r->is_planned)
+        return;
+    r->is_planned = false;
+    r->is_pinned &= r->accepts_loss;
+}
+
 enum isolation isolation_review(struct core *core, int32_t service, struct effects *effects)
 {
     struct service *s = core_service(core, service);
@@ -76,5 +85,6 @@ enum isolation isolation_review(struct core *core, int32_t service, struct effec
     if (is_leased)
         report(core, s, RULE_ROLE_LEASE, "has lost its role with the lease", effects);
     core_change_service(core, s)->is_isolated = true;
+    give_up_plan(replication_of(core, service));
     return ISOLATION_DONE;
 }

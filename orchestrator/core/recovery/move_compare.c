@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -157,8 +158,9 @@ static void choose_member(const struct core *core, const struct replication *r,
                           struct promotion *best)
 {
     const struct service *s = core_service(core, r->service);
-    bool stays = core->rules >= RULES_DATA && s->target == s->from &&
-                 core_member(core, s->from)->verdict != STATE_CRITICAL;
+    bool stays =
+        core->rules >= RULES_DATA && s->target == s->from &&
+        (core_member(core, s->from)->verdict != STATE_CRITICAL || s->cause == RULE_ROLE_LEASE);
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
                                     .is_planned = r->is_planned,
@@ -175,6 +177,21 @@ static void choose_member(const struct core *core, const struct replication *r,
     terms.keeps_site =
         !site_is_other(core, s->target) && !site_may_be_left(core, s, (enum rule)s->cause);
     promotion_choose(core, r, &terms, best);
+}
+
+/* A lease can end over a short gap of the network. If the old primary is back and fit, none of its
+ * writes need be lost. */
+static void avoid_loss(const struct core *core, const struct replication *r, struct promotion *best)
+{
+    const struct service *s = core_service(core, r->service);
+    struct promotion back;
+    if (s->fencing != FENCING_LEASE || best->member == NONE || best->loss == 0 || r->accepts_loss ||
+        !is_source_there(core, s) ||
+        (s->cause != RULE_ROLE_LEASE && !core_is_fit(core, s->from, NULL)))
+        return;
+    promotion_choose(core, r, &(struct promotion_terms){.pinned = s->from, .except = NONE}, &back);
+    if (back.member != NONE && back.loss == 0)
+        *best = back;
 }
 
 bool move_compare_end(struct core *core, int32_t service, struct effects *effects)
@@ -194,6 +211,7 @@ bool move_compare_end(struct core *core, int32_t service, struct effects *effect
     choose_member(core, r, &best);
     if (can_improve(core, r, &best))
         return false;
+    avoid_loss(core, r, &best);
     if (best.member == NONE && r->is_planned)
         r->retry_ms = core->at_ms + PLANNED_AGAIN_MS;
     if (best.member == NONE && core->rules >= RULES_DATA)

@@ -1,6 +1,7 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
 
@@ -46,10 +47,12 @@ int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *
 /* Once it is back, or, as it did not do so a moment ago, in a while. */
 static void ask_again(struct core *core, struct member *m)
 {
+    /* An isolated member is no standby until then, and its server may only have been starting. */
+    int64_t first_ms =
+        isolation_is_configured(core, m->service) ? REJOIN_AGAIN_MS : LEFTOVER_AGAIN_MS;
     set_due(core, m,
-            core->at_ms + (can_be_asked(core, m)
-                               ? unconfirmed_stop_delay_ms(core, m, LEFTOVER_AGAIN_MS)
-                               : 0));
+            core->at_ms +
+                (can_be_asked(core, m) ? unconfirmed_stop_delay_ms(core, m, first_ms) : 0));
 }
 
 void unconfirmed_stop_note(struct core *core, int32_t member)
