@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import administration  # noqa: E402,F401
 import ansible_role  # noqa: E402
 import nagios_cutover  # noqa: E402
+import postgres_unit  # noqa: E402
 import steps  # noqa: E402
 import tutorial  # noqa: E402
 from installation import PAIRS, TRAITS, Site, Timeline  # noqa: E402
@@ -35,7 +36,7 @@ LIMIT_S = 3600
 TIMELINE_LINES = 80
 ENDING = ["final-failover", "repair:final-failover", "purge+"]
 PACKAGED = ("actions", "checks", "debian", "etc", "orchestrator", "packaging")
-GUIDES = {"nagios_cutover": nagios_cutover.follow,
+GUIDES = {"nagios_cutover": nagios_cutover.follow, "postgres_unit": postgres_unit.follow,
           "tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
           "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
 
