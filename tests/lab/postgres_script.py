@@ -272,8 +272,8 @@ def a_former_primary_cannot_divert_a_standby_during_its_rejoin(m):
     programs = leave_out_program(m, 3, "psql")
     write(m.lab, 3, "bin/psql", f"""#!/bin/sh
         sql=$(cat)
-        [ "$sql" != 'SHOW primary_slot_name' ] || {programs}/psql -Xq -h 10.77.0.11 -U postgres \\
-            -c 'SET synchronous_commit = local' -c 'INSERT INTO t VALUES (1)'
+        [ "${{sql%%;*}}" != "ALTER SYSTEM SET primary_conninfo = :'conninfo'" ] || {programs}/psql -Xq \\
+            -h 10.77.0.11 -U postgres -c 'SET synchronous_commit = local' -c 'INSERT INTO t VALUES (1)'
         printf '%s\\n' "$sql" | {programs}/psql "$@"
         """, 0o755)
     m.run(2, "promote")
