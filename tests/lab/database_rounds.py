@@ -464,10 +464,12 @@ class Rounds:
             if rows is None or not self.is_writing(begin):
                 return None
             earlier = {row for row in range(max(rows, default=0)) if row in acknowledged or row in rows}
-            time.sleep(0.1)
-            copies = [self.server.rows_on(n) for n in NODES if n != self.primary]
-            is_equal = all(copy is not None and copy & earlier == rows & earlier for copy in copies)
-            return is_equal and (rows, acknowledged)
+            for _ in range(30):  # The standbys get some time to apply these rows.
+                time.sleep(0.1)
+                copies = [self.server.rows_on(n) for n in NODES if n != self.primary]
+                if all(copy is not None and copy & earlier == rows & earlier for copy in copies):
+                    return rows, acknowledged
+            return None
         begin = uptime()
         return wait_for("clients write, and all members have the same rows", look, PATIENCE, 0.25)
 
