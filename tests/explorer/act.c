@@ -64,7 +64,8 @@ static void feed(struct system sys, const struct fact *fact, struct effects *eff
     for (int32_t i = 0; i < core_member_count(core); i++)
         if (core_member_more(core, core_member(core, i))->order != restarts[i] &&
             core_member(core, i)->step != STEP_STOPPING &&
-            core_member(core, i)->step != STEP_REJOINING)
+            core_member(core, i)->step != STEP_REJOINING &&
+            core_member(core, i)->step != STEP_DETACHING)
             spend(&sys.world->restarts[i], core->at_ms);
 }
 
@@ -225,6 +226,7 @@ static void send_note(struct system sys, const struct order *order, enum order_r
 static void switch_off(struct world *world, int32_t node)
 {
     world->is_off[node] = true;
+    world->wardens[node] = WARDEN_NONE;
     for (int32_t s = 0; s < WORLD_SERVICES; s++)
         world->runs[s][node] = false;
     for (int32_t v = 0; v < WORLD_VIPS; v++) {
@@ -237,6 +239,34 @@ static void switch_off(struct world *world, int32_t node)
 static enum order_result how_lost(int32_t vip)
 {
     return vip == 0 ? RESULT_ENDED : RESULT_LOST;
+}
+
+static enum order_result arm(struct world *world, int32_t node, enum order_result result)
+{
+    if (world->wardens[node] == WARDEN_EXPIRED)
+        return RESULT_DECLINED;
+    if (!world->holds[node][0])
+        return RESULT_REFUSED;
+    world->wardens[node] = WARDEN_ARMED;
+    return result;
+}
+
+static void expire_roles(struct world *world)
+{
+    for (int32_t n = 0; n < WORLD_NODES; n++) {
+        if (world->wardens[n] != WARDEN_ARMED || world->holds[n][0])
+            continue;
+        world->wardens[n] = WARDEN_EXPIRED;
+        world->runs[0][n] = false;
+    }
+}
+
+static bool is_refused(const struct world *world, const struct order *o)
+{
+    bool starts = o->kind == ORDER_START || o->kind == ORDER_PROMOTE || o->kind == ORDER_RESTART ||
+                  o->kind == ORDER_REJOIN;
+    return (starts && world->wardens[o->node] == WARDEN_EXPIRED) ||
+           (o->kind == ORDER_DETACH && world->runs[0][o->node]);
 }
 
 /* The node does as it is told; the actor tells `result` of it. */
@@ -253,6 +283,8 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
             result = how_lost(order->vip); /* extending never creates */
         break;
     case ORDER_RELEASE:
+        if (core_vip(sys.core, order->vip)->role.dismisses)
+            world->wardens[order->node] = WARDEN_NONE;
         world->holds[order->node][order->vip] = false;
         world->late[order->node][order->vip] = 0;
         break;
@@ -267,10 +299,17 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
             replicas_promote(world, order->node);
         break;
     case ORDER_REJOIN:
-        replicas_follow(world, order->node);
+        replicas_rejoin(sys, order->node);
+        break;
+    case ORDER_DETACH:
+        world->replicas.sources[order->node] = 0;
+        break;
+    case ORDER_ARM:
+        result = arm(world, order->node, result);
         break;
     case ORDER_STOP:
     case ORDER_DEMOTE:
+        world->wardens[order->node] = WARDEN_NONE;
         world->runs[order->service][order->node] = false;
         break;
     case ORDER_FENCE:
@@ -337,7 +376,9 @@ static void do_order(struct system sys, struct action action)
     world_owed(sys.core, &owed);
     PRE(action.a < owed.count);
     const struct order *order = &owed.orders[action.a];
-    if (action.act == ACT_CARRY) {
+    if (action.act == ACT_CARRY && is_refused(sys.world, order)) {
+        send_note(sys, order, RESULT_REFUSED);
+    } else if (action.act == ACT_CARRY) {
         carry_out(sys, order, (enum order_result)action.c);
     } else if (action.act == ACT_DELAY) {
         sys.world->late[order->node][order->vip] = order->id;
@@ -457,6 +498,7 @@ void act_do(struct system sys, const struct plan *plan, struct action action,
         sys.world->note_count = 0;
         break;
     }
+    expire_roles(sys.world);
 }
 
 /* ---------------------------------------------------------------- for people */

@@ -97,7 +97,8 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
 {
     bool has_command = s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING ||
                        s->phase == PHASE_PREPARING || s->phase == PHASE_COMPARING;
-    s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_COMPARING
+    s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_ISOLATING ||
+                          s->phase == PHASE_ARMING || s->phase == PHASE_COMPARING
                       ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
                       : 0;
     s->back_ms = 0;
@@ -110,7 +111,9 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
     s->cause = cause_form(s);
     s->order = has_command ? rename_order(names, s->order) : 0;
     s->deadline_ms = future(s->deadline_ms, now_ms);
-    s->wake_ms = s->phase == PHASE_STEADY ? future(s->wake_ms, now_ms) : NEVER_MS;
+    s->wake_ms = s->phase == PHASE_STEADY || s->fencing == FENCING_LEASE
+                     ? future(s->wake_ms, now_ms)
+                     : NEVER_MS;
     if (s->phase == PHASE_STEADY) {
         s->target = NONE;
         if (!s->is_stop_failed && !restart_order_is_suspended(s))
@@ -145,7 +148,8 @@ static void member_form(struct core *core, struct member *m, const struct servic
     if (m->has_more) {
         struct member_more *more = core_change_member(core, m);
         more->order = m->step == STEP_CLEARING || m->step == STEP_RESTARTING ||
-                              m->step == STEP_STOPPING || m->step == STEP_REJOINING
+                              m->step == STEP_STOPPING || m->step == STEP_REJOINING ||
+                              m->step == STEP_DETACHING
                           ? rename_order(names, more->order)
                           : 0;
         if (more->tries > service_settings(s)->restart_tries)
@@ -228,6 +232,19 @@ static void node_form(struct node *node, int64_t now_ms, struct names *names)
     memset(&node->outage, 0, sizeof(node->outage));
 }
 
+/* The core compares the order to arm with that of the grant, so the older one is renamed first. */
+static void role_form(const struct core *core, struct vip *vip, struct names *names)
+{
+    struct role_state *role = &vip->role;
+    if (role->order > vip->order)
+        rename_order(names, vip->order);
+    role->order = rename_order(names, role->order);
+    role->term = role->term == core->term;
+    if (role->due_ms != 0)
+        role->due_ms = role->due_ms <= core->at_ms ? 1 : future(role->due_ms, core->at_ms);
+    memset(role->failure, 0, sizeof(role->failure));
+}
+
 static void vip_form(struct vip *vip, int64_t now_ms, uint32_t hold_down_ms, struct names *names)
 {
     vip->moved_ms = vip->moved_ms == 0 ? 0 : past(vip->moved_ms, now_ms, hold_down_ms, 0);
@@ -275,6 +292,8 @@ void canonical_form(struct system sys, const struct plan *plan)
     struct service *s = core_service(core, 0);
     int64_t now_ms = core->at_ms;
     struct names names = {.count = 0};
+    if (plan->fencing == FENCING_LEASE)
+        role_form(core, core_vip(core, 0), &names);
     for (int32_t i = 0; i < core_vip_count(core); i++)
         vip_form(core_vip(core, i), now_ms, service_settings(s)->hold_down_ms, &names);
     for (int32_t i = 0; i < core_vip_count(core); i++) /* to this leader, or to one before */
@@ -341,6 +360,7 @@ size_t canonical_bytes(struct system sys, const struct plan *plan, uint8_t *data
         put_spent(&out, &world->restarts[i]);
     }
     for (int32_t n = 0; n < plan->nodes; n++) {
+        put(&out, world->wardens[n], 1);
         put(&out, world->is_cut[n], 1);
         put(&out, world->is_off[n], 1);
         put(&out, world->is_unable[n], 1);

@@ -64,7 +64,8 @@ static void check_one_runner(struct system now, const struct plan *plan,
     for (int32_t s = 0; s < world_services(plan); s++) {
         int32_t runners = 0;
         for (int32_t n = 0; n < plan->nodes; n++)
-            runners += now.world->runs[s][n];
+            runners += now.world->runs[s][n] && (n == now.world->replicas.primary ||
+                                                 !replicas_is_isolated(now.world, plan, n));
         if (world_has_runner(plan) && plan->fencing != FENCING_NONE && runners > 1)
             violate(violation, "ONE-RUNNER", "%s runs on %d nodes",
                     service_name(core_service(now.core, s)), runners);
@@ -161,6 +162,8 @@ static void check_vip_resume(struct system now, int32_t v, const struct owed *ow
     const struct service *s = core_service(now.core, vip->service);
     bool belongs = !s->is_observed && s->phase == PHASE_STEADY && s->active != NONE &&
                    acts_by_itself(now.core);
+    if (belongs && vip->role_grace_ms != 0 && vip->phase == VIP_FREE)
+        belongs = core_node_of(now.core, s->active)->reach == REACH_UP;
     bool is_held_back = vip->holder != NONE && is_fenced(now.core, vip->holder);
     if ((vip->phase == VIP_FREE) != (vip->holder == NONE))
         violate(violation, "RESUME", "v%d is %s but has%s a holder", v + 1,
@@ -177,9 +180,17 @@ static void check_vip_resume(struct system now, int32_t v, const struct owed *ow
         violate(violation, "RESUME", "v%d is free although its service is active", v + 1);
 }
 
+static bool isolation_has_end(const struct core *core, const struct service *s)
+{
+    return core_next_deadline(core) != NEVER_MS ||
+           (s->fencing == FENCING_LEASE && core_vip(core, 0)->phase == VIP_RELEASING);
+}
+
 /* What a phase without a deadline waits for. */
 static bool has_end(const struct core *core, const struct service *s)
 {
+    if (s->phase == PHASE_ISOLATING)
+        return isolation_has_end(core, s);
     if (s->phase == PHASE_FENCING) {
         const struct node *node = core_node(core, core_member(core, s->from)->node);
         return node->fence != FENCE_IDLE || node->fence_ms != NEVER_MS || !acts_by_itself(core);
@@ -254,6 +265,7 @@ static void check_one_recovery(struct system now, struct violation *violation)
         const struct member *m = core_member(now.core, i);
         const struct service *s = core_service(now.core, m->service);
         bool has_left = m->step == STEP_REJOINING && i != s->target && i != s->active;
+        has_left |= m->step == STEP_DETACHING && i != s->active; /* It is part of the move. */
         if (s->phase != PHASE_STEADY && m->step != STEP_IDLE && !has_left &&
             (i == s->from || i == s->target))
             violate(violation, "ONE-RECOVERY", "n%d is restarted while its service moves",
@@ -513,7 +525,7 @@ static void calm_down(struct system sys, const struct plan *plan, struct effects
 static bool report_positions(struct system sys, const struct plan *plan, struct effects *effects)
 {
     for (int32_t n = 0; n < plan->nodes; n++)
-        if (replicas_can_follow(sys.world, n))
+        if (replicas_can_follow(sys.world, plan, n))
             replicas_follow(sys.world, n);
     for (int round = 0; round < 2; round++) /* the first one may begin a move */
         act_do(sys, plan, (struct action){.act = ACT_POSITIONS}, effects);
@@ -552,6 +564,13 @@ static bool is_service_well(struct system sys, const struct plan *plan, int32_t 
     int32_t node = core_member(sys.core, s->active)->node;
     if (world_has_runner(plan) && !sys.world->runs[i][node])
         return false;
+    for (int32_t n = 0; n < plan->nodes; n++) {
+        if (plan->fencing == FENCING_LEASE &&
+            sys.world->wardens[n] != (n == node ? WARDEN_ARMED : WARDEN_NONE))
+            return false;
+        if (plan->detaches && n != node && !replicas_can_follow(sys.world, plan, n))
+            return false;
+    }
     for (int32_t v = s->vips; v != NONE; v = core_vip(sys.core, v)->next)
         if (core_vip(sys.core, v)->holder != node)
             return false;

@@ -56,6 +56,8 @@ libexplorer_a_SOURCES = \
 	orchestrator/diagnosis/lockout.c orchestrator/diagnosis/outage.c \
 	orchestrator/core/verdicts/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
+	orchestrator/core/recovery/isolation.c orchestrator/core/recovery/move_place.c \
+	orchestrator/core/recovery/role_lease.c orchestrator/core/replication/detach.c \
 	orchestrator/core/replication/scores.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/words.c
 

@@ -8,20 +8,25 @@
 
 #include <string.h>
 
-void replicas_init(struct core *core, const struct plan *plan)
+void replicas_init(struct system sys, const struct plan *plan)
 {
+    for (int32_t n = 1; n < plan->nodes && plan->detaches; n++)
+        sys.world->replicas.sources[n] = 1;
     if (plan->is_replicated)
-        *replication_at(core, 0) = (struct replication){.synchronous = plan->synchronous,
-                                                        .interval_ms = 1000,
-                                                        .position_timeout_ms = 500,
-                                                        .catch_up_ms = REPLICAS_CATCH_UP_MS,
-                                                        .rejoin_timeout_ms = 1000};
+        *replication_at(sys.core, 0) =
+            (struct replication){.synchronous = plan->synchronous,
+                                 .interval_ms = 1000,
+                                 .position_timeout_ms = 500,
+                                 .catch_up_ms = REPLICAS_CATCH_UP_MS,
+                                 .detach_timeout_ms = plan->detaches ? 1000 : 0,
+                                 .rejoin_timeout_ms = 1000};
 }
 
-bool replicas_can_follow(const struct world *world, int32_t node)
+bool replicas_can_follow(const struct world *world, const struct plan *plan, int32_t node)
 {
     const struct replicas *r = &world->replicas;
     return !world->is_off[node] && !world->is_off[r->primary] && !world->runs[0][node] &&
+           (!plan->detaches || r->sources[node] == r->primary + 1) &&
            (r->data[node] & ~r->data[r->primary]) == 0;
 }
 
@@ -30,18 +35,40 @@ void replicas_follow(struct world *world, int32_t node)
     world->replicas.data[node] = world->replicas.data[world->replicas.primary];
 }
 
+void replicas_rejoin(struct system sys, int32_t node)
+{
+    replicas_follow(sys.world, node);
+    if (replication_of(sys.core, 0)->detach_timeout_ms > 0)
+        sys.world->replicas.sources[node] = (uint8_t)(sys.world->replicas.primary + 1);
+}
+
+bool replicas_is_isolated(const struct world *world, const struct plan *plan, int32_t node)
+{
+    uint32_t followers = 0;
+    for (int32_t n = 0; n < plan->nodes; n++)
+        followers += world->replicas.sources[n] == node + 1;
+    return plan->detaches && followers < plan->synchronous;
+}
+
 void replicas_write(struct world *world, const struct plan *plan, int32_t standby)
 {
     struct replicas *r = &world->replicas;
     r->data[r->primary] |= (uint8_t)(1U << r->writes++);
     replicas_follow(world, standby);
-    if (plan->synchronous > 0 && standby != r->primary)
+    for (int32_t n = 0; n < plan->nodes && plan->synchronous > 1 && standby != r->primary; n++)
+        if (replicas_can_follow(world, plan, n))
+            replicas_follow(world, n);
+    uint32_t copies = 0;
+    for (int32_t n = 0; n < plan->nodes; n++)
+        copies += n != r->primary && r->data[n] == r->data[r->primary];
+    if (plan->synchronous > 0 && copies >= plan->synchronous)
         r->acknowledged |= r->data[standby];
 }
 
 void replicas_promote(struct world *world, int32_t node)
 {
     world->replicas.primary = (uint8_t)node;
+    world->replicas.sources[node] = 0;
     world->replicas.recorded &= world->replicas.data[node];
 }
 
@@ -51,9 +78,10 @@ void replicas_fill_report(struct system sys, struct fact *fact, struct replicas_
     struct replicas *r = &sys.world->replicas;
     for (int32_t n = 0; n < s->member_count; n++) {
         bool is_silent = world_is_silent(sys.world, n), is_primary = sys.world->runs[0][n];
-        text_format(report->texts[n], sizeof(report->texts[n]), "%s 0%s%s",
+        text_format(report->texts[n], sizeof(report->texts[n]), "%s 0%s%s%s",
                     is_primary ? "primary" : "standby", r->data[n] & 1 ? " a/:1" : "",
-                    r->data[n] & 2 ? " b/:1" : "");
+                    r->data[n] & 2 ? " b/:1" : "",
+                    s->fencing == FENCING_LEASE ? "\nboots=standby" : "");
         report->members[n] =
             (struct member_position){.node = core_node(sys.core, n)->name,
                                      .position = is_silent ? "" : report->texts[n],
@@ -85,7 +113,10 @@ void replicas_form(struct core *core, int64_t now_ms)
     r->seen_ms = WORLD_START_MS;
     r->promoted_ms = 0;
     if (r->no_writes_ms != 0)
-        r->no_writes_ms = replication_takes_no_writes(core, 0) ? 1 : r->no_writes_ms + shift_ms;
+        r->no_writes_ms = r->no_writes_ms + r->interval_ms + NO_WRITES_SLACK_MS <= now_ms
+                              ? 1
+                              : r->no_writes_ms + shift_ms;
+    r->detach_again_ms = r->detach_again_ms > now_ms ? r->detach_again_ms + shift_ms : 0;
     r->retry_ms = r->retry_ms > now_ms ? WORLD_START_MS + PLANNED_AGAIN_MS : 0;
     if (core_service(core, 0)->phase == PHASE_STEADY)
         r->is_planned = r->is_pinned = r->is_confirmed = false;

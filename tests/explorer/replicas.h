@@ -7,13 +7,18 @@ enum { REPLICAS_CATCH_UP_MS = 1000 };
 
 struct replicas_report { /* what a fact points to */
     struct member_position members[WORLD_NODES];
-    char texts[WORLD_NODES][32];
+    char texts[WORLD_NODES][48];
 };
 
-void replicas_init(struct core *core, const struct plan *plan);
+void replicas_init(struct system sys, const struct plan *plan);
 
-bool replicas_can_follow(const struct world *world, int32_t node);
+bool replicas_can_follow(const struct world *world, const struct plan *plan, int32_t node);
 void replicas_follow(struct world *world, int32_t node);
+
+void replicas_rejoin(struct system sys, int32_t node);
+
+/* Do too few standbys follow this node for it to acknowledge a write? */
+bool replicas_is_isolated(const struct world *world, const struct plan *plan, int32_t node);
 
 /* The primary takes a write, which reaches this standby; the primary itself: none. */
 void replicas_write(struct world *world, const struct plan *plan, int32_t standby);

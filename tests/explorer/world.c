@@ -4,6 +4,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
@@ -144,7 +145,11 @@ void world_init(struct system sys, const struct plan *plan, struct effects *effe
         vip->is_kept = plan->is_kept;
         vip->load = 1;
     }
-    replicas_init(core, plan);
+    if (plan->fencing == FENCING_LEASE) {
+        text_copy(core_vip(core, 0)->address, ADDRESS_SIZE, ROLE_PREFIX "w");
+        core_vip(core, 0)->role_grace_ms = 1000;
+    }
+    replicas_init(sys, plan);
     for (int32_t i = 0; i < core_member_count(core); i++) /* The simulator covers other starts. */
         if (probe_applies(core, core_member(core, i)->service))
             core_change_member(core, core_member(core, i))->probe.instance = INSTANCE_ABSENT;
@@ -370,7 +375,7 @@ static void add_data(struct menu *menu, const struct world *world, const struct 
     const struct replicas *r = &world->replicas;
     add(menu, ACT_POSITIONS, 0, 0, 0);
     for (int32_t n = 0; n < plan->nodes; n++) {
-        bool can_follow = replicas_can_follow(world, n);
+        bool can_follow = replicas_can_follow(world, plan, n);
         if (can_follow && r->data[n] != r->data[r->primary])
             add(menu, ACT_FOLLOW, n, 0, 0);
         if (world->runs[0][r->primary] && r->writes < WORLD_WRITES &&

@@ -7,7 +7,8 @@
  * A line that is under way may arrive late, but not after a later RELEASE was confirmed on that
  * node, and not after its own date. ENDED is said only after the node's lease has certainly ended.
  * A command (restart, start, stop, promote, demote) is refused by the node after its deadline. A
- * node that is off runs nothing, answers for nothing, and does neither when it is on again. */
+ * node that is off runs nothing, answers for nothing, and does neither when it is on again. An
+ * armed node stops the service as soon as it loses the role: the simulator covers the grace. */
 #ifndef EXPLORER_WORLD_H
 #define EXPLORER_WORLD_H
 
@@ -55,8 +56,9 @@ struct plan {
     bool has_fences;    /* every node can be switched off */
     bool has_hooks;     /* before and after a move */
     bool is_replicated; /* with roles; see replicas.c */
+    bool detaches;
     uint32_t synchronous;
-    enum fencing fencing;
+    enum fencing fencing;     /* With FENCING_LEASE, the first address is the role. */
     enum dependency_kind tie; /* there is a second service, with this tie to the first */
     uint32_t may;
     uint32_t accidents;  /* at most so many in one path; healing, orders and time are free */
@@ -83,13 +85,17 @@ struct spent { /* counted by the model itself, to check the budgets of the core 
 
 struct replicas { /* sets of writes, as bits */
     uint8_t data[WORLD_NODES];
-    uint8_t acknowledged; /* by synchronous replication */
-    uint8_t recorded;     /* the log knows that the primary had them */
-    uint8_t primary;      /* the node that was promoted last */
-    uint8_t writes;       /* how many there were */
+    uint8_t acknowledged;         /* by synchronous replication */
+    uint8_t recorded;             /* the log knows that the primary had them */
+    uint8_t primary;              /* the node that was promoted last */
+    uint8_t sources[WORLD_NODES]; /* With detach, each follows this node, plus 1; 0: none. */
+    uint8_t writes;               /* how many there were */
 };
 
+enum warden { WARDEN_NONE, WARDEN_ARMED, WARDEN_EXPIRED };
+
 struct world {
+    uint8_t wardens[WORLD_NODES];
     struct replicas replicas;
     bool is_cut[WORLD_NODES];               /* the actor cannot reach it */
     bool is_off[WORLD_NODES];               /* nor can anybody else */

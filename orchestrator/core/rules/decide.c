@@ -293,9 +293,11 @@ static bool is_stop_failed_still(const struct core *core, int32_t service, struc
     bool belongs = !node->in_maintenance && !shutdown_has_begun(node) &&
                    (core_service_more(core, s)->better == NONE || !s->failback_auto) &&
                    decide_ties_are_met(core, service);
+    if ((works && belongs) || node->fence == FENCE_DONE)
+        return false;
     bool can_be_off = node->reach == REACH_DOWN &&
                       (fence_can(core, active->node) || isolation_is_possible(core, s->active, d));
-    if ((works && belongs) || node->fence == FENCE_DONE || can_be_off)
+    if (can_be_off)
         return false;
     if (node->reach != REACH_UP)
         return true;
