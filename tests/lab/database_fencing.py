@@ -8,7 +8,7 @@ import re
 from lab import claim, wait_for
 from postgres_rounds import Postgres, Postgres18
 from postgres_script import leave_out_program, run_cases, to
-from replicated import NODES, PATIENCE, hold_back, let_through, nft, replicated, write
+from replicated import NODES, PATIENCE, PG_DATA, hold_back, in_background, let_through, nft, replicated, write
 from replicated_mysql import Mariadb, Mysql, is_acknowledged
 from replicated_redis import Redis, Valkey
 from scripted_server import run_steps
@@ -109,6 +109,8 @@ def detached_standbys_confirm_nothing_and_keep_their_wal(m):
         claim(m.run(2, *to(3)) == "", "n2 reports a loss")
         m.ask(3, "INSERT INTO t VALUES (3)")
         m.run(1, "demote")
+    # Empty segments, like those that the server allocates in advance, must not hide the transaction.
+    m.lab.lab("on", 1, "truncate", "-s", "1M", *(f"{PG_DATA}/pg_wal/{1:08X}{n:016X}" for n in range(256, 512)))
     said = m.run(1, *to(3))
     claim(re.fullmatch(r"discarded \d+ bytes of WAL with 1 transaction that n3 lacks\n", said), said)
     claim(m.run(1, *to(3)) == "", "the loss is reported twice")
@@ -250,8 +252,16 @@ def halt_acknowledges_no_waiting_commit(db):
     db.wait_for_rows([21])
 
 
+def demote_waits_for_a_server_that_is_starting(db):
+    db.crash(1)
+    in_background(db.lab, 1, "/run/node/server start")
+    wait_for("it starts", lambda: list_processes(db, 1), PATIENCE)
+    db.script(1, "demote")
+    db.promote(1)
+
+
 MYSQL_STEPS = (the_options_decide_how_it_boots, rejoin_reports_a_discarded_relay_log,
-               halt_acknowledges_no_waiting_commit)
+               halt_acknowledges_no_waiting_commit, demote_waits_for_a_server_that_is_starting)
 
 
 @replicated(3306, needs=Mariadb.needs, seconds=30)
