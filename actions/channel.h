@@ -85,6 +85,16 @@ extern const char channel_ready_program[];
 extern const char channel_check_program[];
 extern const char channel_roll_program[];
 extern const char channel_copy_program[];
+extern const char channel_script_program[];
+extern const char channel_bundle_program[];
+extern const char channel_postgres_program[];
+
+/* These are the files of etc/databases/, up to an entry without a name. */
+extern const struct channel_script {
+    const char *name, *text;
+} channel_scripts[];
+/* Each of them has this number in its line "# Revision". Raise it when nodes need new copies. */
+#define CHANNEL_SCRIPTS_REVISION "1"
 
 /* The gate of a node, with these programs in it. */
 extern const char channel_gate[];

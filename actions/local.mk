@@ -6,7 +6,7 @@ CLEANFILES += actions/programs.c actions/gate.c actions/gate
 SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts/leader.sh actions/scripts/role.sh \
 	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
-	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh actions/scripts/copy.sh \
+	actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh \
 	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/expiry.sh \
 	actions/scripts/nat.sh
 EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
@@ -21,13 +21,32 @@ actions/programs.c: $(SHELL_PARTS)
 	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
 	    "order memory agent role order" \
 	    "ready memory agent ready" "roll memory roll" \
-	    "check memory agent check" "copy copy" "start start" "watch memory watch"; do \
+	    "check memory agent check" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \
 	    done; \
 	    echo ';'; \
 	  done; } > $@.tmp && mv $@.tmp $@
+
+# Only ephorctl links these: the programs that prepare a node, and the scripts that they install.
+SETUP_PARTS = actions/scripts/dialogue.sh actions/scripts/copy.sh actions/scripts/script.sh \
+	actions/scripts/bundle.sh actions/scripts/postgres.sh
+EXTRA_DIST += $(SETUP_PARTS)
+nodist_libactions_a_SOURCES += actions/setup_programs.c
+CLEANFILES += actions/setup_programs.c
+actions/setup_programs.c: $(SETUP_PARTS) $(dist_databases_SCRIPTS)
+	$(AM_V_GEN)$(MKDIR_P) actions && ( \
+	  cd $(top_srcdir) && echo '#include "actions/channel.h"'; \
+	  for p in copy script bundle postgres; do \
+	    echo "const char channel_$${p}_program[] ="; \
+	    sed -e '/^ *#/d' $(C_LINES) actions/scripts/dialogue.sh actions/scripts/$$p.sh; echo ';'; \
+	  done; \
+	  echo 'const struct channel_script channel_scripts[] = {'; \
+	  for file in $(dist_databases_SCRIPTS); do \
+	    echo "{\"$${file##*/}\","; sed $(C_LINES) $$file; echo '},'; \
+	  done; \
+	  echo '{NULL, NULL}};' ) > $@.tmp && mv $@.tmp $@
 
 # The gate has them in it, and its comments: root of a node is to read what is installed there.
 actions/gate: $(top_srcdir)/actions/scripts/gate.sh $(SHELL_PARTS)

@@ -8,11 +8,13 @@
 #               routes          can replies from the addresses leave?
 #               binds           the service runs on standbys, too: could it bind without the addresses?
 #               commands        commands prepare a new holder, so a standby may differ from it
+#               revision:N      do the commands use a script of etc/databases/ from before this revision?
 #               PORT=ADDR       another member has this socket
 #   node:   ready               nothing speaks against it
 #           unready WHY...      the first thing that does
 #   and before "ready", if the words ask for it:
 #           bound PORT=ADDR...  these sockets need the address, or ip_nonlocal_bind
+#           outdated PATH       that script
 #           warn TEXT...        a flaw with which the member may still serve
 #           hint TEXT...        if the member fails, this may be why
 # Where it cannot be told, nothing is said against it.
@@ -317,9 +319,21 @@ is_sample() { # ADDR DEV
     case $sampled in *" ${1%[.:]*}@$2 "*) [ $sample_count -lt 50 ] || return 1 ;; esac
     sampled="$sampled${1%[.:]*}@$2 " sample_count=$((sample_count + 1))
 }
+# The scripts of 0.3.0 and earlier have no revision. A wrapper such as sudo may precede them.
+say_outdated() {
+    wanted=${asked#* revision:}
+    for word in $words; do
+        case $word in /*) ;; *ephor*) word=$(command -v -- "$word") ;; *) continue ;; esac
+        [ -f "$word" ] && top=$(head -c 2000 "$word" 2>/dev/null | tr -d '\0') || continue
+        case $top in *'# Commands for a replicated '[PMR]*', see databases.md'*) ;; *) continue ;; esac
+        case $top in *'# Revision '[0-9]*) revision=${top#*# Revision } ;; *) revision=0 ;; esac
+        [ "${revision%%[!0-9]*}" -ge "${wanted%% *}" ] || { say "outdated $word"; return; }
+    done
+}
 say_warnings() { # WORDS
     asked=" $1 " warning='' hint='' bound=''
     set -f
+    case $asked in *' revision:'*) say_outdated ;; esac
     for name in $names; do
         [ -n "$warning" ] || ! is_asked routes || warn_of_route "${name%%@*}" "${name#*@}"
         is_asked binds || continue
@@ -331,7 +345,7 @@ say_warnings() { # WORDS
     [ -z "$warning$hint" ] || say "${warning:-$hint}"
 }
 
-reason='' names='' members='' idle=yes # with nothing to hold or run
+reason='' names='' members='' words='' idle=yes # with nothing to hold or run
 while read -r verb a b; do
     case $verb in
     address)
@@ -347,12 +361,13 @@ while read -r verb a b; do
             IFS= read -r word || exit 1
             set -- "$@" "$word"
         done
+        words="$words $*"
         [ -n "$reason" ] || { may_run "$@" && can_run "$@"; } || reason=$why
         ;;
     end)
         [ -n "$reason$idle" ] || can_remember || reason=$why
         if [ -n "$reason" ]; then say "unready $reason"; else say_warnings "$a $b"; say ready; fi
-        reason='' names='' members='' idle=yes
+        reason='' names='' members='' words='' idle=yes
         ;;
     *) exit 1 ;;
     esac

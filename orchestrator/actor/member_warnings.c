@@ -43,7 +43,7 @@ static bool is_set(const Ephor__Action *action)
 }
 
 void member_warning_ask(struct actor_node *node, const Ephor__Service *service, bool has_provider,
-                        char line[CHANNEL_LINE_MAX])
+                        bool is_replicated, char line[CHANNEL_LINE_MAX])
 {
     struct member_warning *warning = node->actor->findings[node->inquiry.member].warning;
     bool runs_everywhere = service->run == EPHOR__RUN_MODE__EVERYWHERE;
@@ -51,8 +51,10 @@ void member_warning_ask(struct actor_node *node, const Ephor__Service *service, 
                         is_set(service->after);
     if (warning != NULL)
         warning->next = (struct warning_answer){.is_hint = false};
-    text_format(line, CHANNEL_LINE_MAX, "end%s%s%s%s", has_commands ? " commands" : "",
-                has_provider ? "" : " routes", runs_everywhere ? " binds " : "",
+    text_format(line, CHANNEL_LINE_MAX, "end%s%s%s%s%s",
+                is_replicated ? " revision:" CHANNEL_SCRIPTS_REVISION : "",
+                has_commands ? " commands" : "", has_provider ? "" : " routes",
+                runs_everywhere ? " binds " : "",
                 runs_everywhere ? find_sockets_of_others(node->actor, node->inquiry.member) : "");
 }
 
@@ -75,6 +77,13 @@ void member_warning_read(struct actor_node *node, const char *line)
         struct warning_answer *answer = next_answer(node);
         mask_sanitize(answer->text, sizeof(answer->text), rest, strlen(rest));
         answer->is_hint = line[0] == 'h';
+    }
+    if (text_starts_with(line, "outdated ")) {
+        char path[TEXT_SIZE];
+        mask_sanitize(path, sizeof(path), rest, strlen(rest));
+        text_format(next_answer(node)->text, LINE_SIZE,
+                    "%s is outdated: run 'ephorctl node add %s --update-scripts'", path,
+                    node->name);
     }
     /* These words go to other nodes, so they may contain nothing but ports and addresses. */
     if (text_starts_with(line, "bound ") && rest[strspn(rest, "0123456789abcdef.:= ")] == '\0')

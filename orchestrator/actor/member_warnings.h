@@ -1,6 +1,6 @@
 /* Readiness also finds flaws with which a member may still serve: an address without a route back,
- * and a service that needs ip_nonlocal_bind. They are shown, and decide nothing. The lines are
- * described in actions/scripts/ready.sh. */
+ * a service that needs ip_nonlocal_bind, and an outdated script for a database. They are shown, and
+ * decide nothing. The lines are described in actions/scripts/ready.sh. */
 #ifndef ACTOR_MEMBER_WARNINGS_H
 #define ACTOR_MEMBER_WARNINGS_H
 
@@ -8,7 +8,7 @@
 
 /* These three concern the member of the node's open inquiry. The first writes its line "end". */
 void member_warning_ask(struct actor_node *node, const Ephor__Service *service, bool has_provider,
-                        char line[CHANNEL_LINE_MAX]);
+                        bool is_replicated, char line[CHANNEL_LINE_MAX]);
 void member_warning_read(struct actor_node *node, const char *line); /* It ignores other lines. */
 void member_warning_conclude(struct actor_node *node);               /* The node has answered. */
 

@@ -172,8 +172,9 @@ static bool ask_member(struct actor_node *node)
         fits = ask_command(node->inquiry.channel, actions[i]);
     if (fits && node->actor->findings[node->inquiry.member].is_declined)
         fits = ask_agent(node->inquiry.channel, service);
-    if (has_address)
-        member_warning_ask(node, service, has_provider, end);
+    bool is_replicated = policy_replication_of(policy, number) != NULL;
+    if (has_address || is_replicated)
+        member_warning_ask(node, service, has_provider, is_replicated, end);
     ephor__service__free_unpacked(service, NULL);
     return fits && channel_send(node->inquiry.channel, end);
 }

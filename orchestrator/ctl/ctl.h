@@ -35,6 +35,7 @@ struct setup_options { /* NULL = not given */
     const char *tie_breaker;
     bool is_strict;
     bool copies_program; /* ephor-node */
+    bool sends_key, sends_bundles, creates_login, updates_scripts;
     bool only_monitors;
     const char *nodes_file, *mail, *mail_server;
 };

@@ -121,6 +121,8 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/output/table.c orchestrator/ctl/output/table.h \
 	orchestrator/ctl/output/terminal.c orchestrator/ctl/output/terminal.h \
 	orchestrator/ctl/setup/bundle_files.c orchestrator/ctl/setup/bundle_files.h \
+	orchestrator/ctl/setup/bundle_delivery.c orchestrator/ctl/setup/bundle_delivery.h \
+	orchestrator/ctl/setup/dialogue.c orchestrator/ctl/setup/dialogue.h \
 	orchestrator/ctl/setup/existing.c orchestrator/ctl/setup/existing.h \
 	orchestrator/ctl/setup/help.c \
 	orchestrator/ctl/setup/login.c orchestrator/ctl/setup/login.h \
@@ -129,6 +131,8 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
 	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h \
 	orchestrator/ctl/setup/plan_text.c \
+	orchestrator/ctl/setup/postgres.h \
+	orchestrator/ctl/setup/postgres_prepare.c orchestrator/ctl/setup/postgres_survey.c \
 	orchestrator/ctl/setup/reach.c orchestrator/ctl/setup/reach.h \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \

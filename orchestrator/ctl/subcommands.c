@@ -144,20 +144,23 @@ static const struct subcommand subcommands[] = {
      "        [--tie-breaker GATEWAY] [--strict] [--reach lan|bgp|balancer|provider|dns]\n"
      "        [--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE]\n"
      "        [--monitor] [--nodes-from FILE] [--mail ADDRESS] [--mail-server URL]\n"
+     "        [--send-key] [--send-bundles] [--create-login] [--force]\n"
      "        [--dry-run] [--yes] | FILE",
      "set up this controller with a service or plain monitoring; or join with the bundle FILE", 0,
      1,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
            HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(STRICT), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
            HAS(REACH), HAS(STATE_DIR), HAS(MONITOR), HAS(NODES_FROM), HAS(MAIL), HAS(MAIL_SERVER),
-           HAS(DRY_RUN), HAS(YES), HAS(ENSURE)),
+           HAS(SEND_KEY), HAS(BUNDLES), HAS(NEW_LOGIN), HAS(FORCE), HAS(DRY_RUN), HAS(YES),
+           HAS(ENSURE)),
      run_setup},
     {"node",
      "node add NODE [ADDRESS] [--user USER] [--fingerprint SHA256] [--copy-ephor-node]\n"
+     "        [--send-key] [--update-scripts] [--force]\n"
      "        [--config FILE] [--dry-run] [--yes]; for all nodes of the file: [--all]",
      "add a node or confirm its new host key, for all controllers, and test the login", 1, 3,
-     TAKES(HAS(ALL), HAS(USER), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG), HAS(DRY_RUN), HAS(YES),
-           HAS(ENSURE)),
+     TAKES(HAS(ALL), HAS(USER), HAS(FINGERPRINT), HAS(SEND_KEY), HAS(SCRIPTS), HAS(FORCE),
+           HAS(COPY), HAS(CONFIG), HAS(DRY_RUN), HAS(YES), HAS(ENSURE)),
      run_node},
     {"config", "config VERB [ARGUMENT]...",
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,

@@ -3,6 +3,7 @@
 gate. In the manner of test_scripts.py."""
 import subprocess
 import sys
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 import test_gate as gate  # noqa: E402
@@ -182,6 +183,28 @@ def test_a_server_that_needs_nonlocal_bind_is_a_warning(shell):
             expect(other, bound and f"{bound} / warn a server is bound to {address}")
             expect("commands binds", bound)
             expect("commands routes", "")
+
+
+def test_an_outdated_script_is_named(shell):
+    def answer(*words, end):
+        p = Program(shell, "ready.sh")
+        p.send(f"command {len(words)}", *words, end)
+        line = p.any_line()
+        p.close()
+        return line
+
+    top, path = Path(__file__).resolve().parents[2], f"{STATE}/db"
+    current = int((top / "actions/channel.h").read_text().split('SCRIPTS_REVISION "')[1].split('"')[0])
+    for name in ("postgres", "mysql", "redis"):
+        text = (top / "etc/databases" / name).read_text()
+        for content, revision, wanted in ((text, current, "ready"), (text, current + 1, f"outdated {path}"),
+                                          (text.replace("# Revision", "#"), current, f"outdated {path}")):
+            write(path, content, "755")
+            got = answer("/usr/bin/env", path, "promote", end=f"end revision:{revision} commands")
+            claim(got == wanted, f"{name}, revision {revision}: {got}")
+    claim(answer(path, end="end commands") == "ready", "an earlier leader does not ask")
+    write(path, "#!/bin/sh\n", "755")
+    claim(answer(path, end=f"end revision:{current}") == "ready", "the user's own script has no revision")
 
 
 def test_many_services_start_no_more_programs_than_one(shell):

@@ -67,7 +67,7 @@ SUBJECTS = {
     "roles": Subject("actions/node/ actions/scripts/role actions/scripts/order *role_lease actor/commands",
                      "warden agent_systemd lab/role_lease"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
-                     "lab/first_steps tutorial_* ansible_*"),
+                     "lab/first_steps lab/postgres_setup tutorial_* ansible_*"),
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites", "lab/sites"),
     "views": Subject("status/ machine/notifications machine/timeline",

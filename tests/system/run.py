@@ -38,6 +38,7 @@ ENDING = ["final-failover", "repair:final-failover", "purge+"]
 PACKAGED = ("actions", "checks", "debian", "etc", "orchestrator", "packaging")
 GUIDES = {"nagios_cutover": nagios_cutover.follow, "postgres_unit": postgres_unit.follow,
           "tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
+          "tutorial_postgres": tutorial.postgres,
           "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
 
 

@@ -11,9 +11,9 @@ import subprocess
 import time
 
 from clients import in_background
-from installation import HERE, in_parallel, read
+from installation import HERE, POSTGRES, in_parallel, read
 from lab import TOP, claim, wait_for
-from machines import FOLDER, GATEWAY, Host, Machine, call
+from machines import FOLDER, GATEWAY, NETWORK, Host, Machine, call
 
 WORDS_MAX = 450
 LIMIT_S = 600
@@ -22,7 +22,7 @@ OPERATOR_KEY = f"{FOLDER}/operator"
 STEP = re.compile(r"^    (?P<machine>\w+)# (?P<command>(?:.*\\\n)*.*)\n(?P<output>(?:    (?!\w+# ).*\n)*)"
                   r"|^    Subject: (?P<subject>.*)|Switch (?P<switched>\w+) (?P<position>off|on again)", re.M)
 # A reader repeats these until they show the result. All others have to work at once.
-ONLY_READS = re.compile(r"curl |ephorctl (status|why|journal|checks|cluster status)")
+REPEATED = re.compile(r"curl |ephorctl (status|why|journal|checks|cluster status)|psql ")
 
 
 def shows(output, wanted):
@@ -67,7 +67,7 @@ def enter(machine, command, wanted, timeline):
         attempts.append(machine.attempt("bash", "-ec", f"exec 2>&1; cd; {command}"))
         return attempts[-1].returncode == 0 and shows(attempts[-1].stdout, wanted)
     try:
-        if ONLY_READS.match(command):
+        if REPEATED.match(command):
             wait_for(f"'{command}' prints:\n{wanted}", works, PATIENCE_S, 0.5)
         else:
             claim(works(), f"'{command}' fails, or does not print:\n{wanted}")
@@ -75,7 +75,7 @@ def enter(machine, command, wanted, timeline):
         timeline.add(f"{machine.name}# {command}\n{attempts[-1].stdout if attempts else ''}")
 
 
-def follow(page, machines, hosts, args, timeline):
+def follow(page, machines, hosts, args, timeline, prepare=lambda: None):
     text = read(f"{TOP}/doc/{page}")
     claim(len(text.split()) <= WORDS_MAX, f"{page} has {len(text.split())} words")
     claim("\n    " not in STEP.sub("", text), f"{page} has an example that this test does not understand")
@@ -83,6 +83,7 @@ def follow(page, machines, hosts, args, timeline):
     machines[0].write("/root/.ssh/id_ed25519", read(OPERATOR_KEY), 0o600)
     for machine in machines:
         shutil.copy(glob.glob(f"{args.packages}/ephor_*.deb")[0], f"{machine.root}/root")
+    prepare()
     devices = {device.name: device for device in (*machines, *hosts)}
     subjects = start_mail_server(timeline)
     begin = time.monotonic()
@@ -100,6 +101,38 @@ def follow(page, machines, hosts, args, timeline):
 def failover(args, timeline, machines):
     machines += [Machine(f"web{n}", 10 + n, args) for n in (1, 2)]
     follow("tutorial-failover.md", machines, [], args, timeline)
+
+
+def start_replication(machines):
+    """As in PostgreSQL's manual: standbys have a login without further rights, and the superuser has no password."""
+    for machine in machines:
+        settings = glob.glob(f"{machine.root}/etc/postgresql/*/main")[0].removeprefix(machine.root)
+        machine.write(f"{settings}/conf.d/shop.conf", f"{POSTGRES}synchronous_standby_names = 'ANY 1 (*)'\n")
+        machine.write(f"{settings}/pg_hba.conf", f"host replication,shop all {NETWORK}.0/24 scram-sha-256\n",
+                      append=True)
+        machine.write("/root/.pgpass", "*:*:shop:shop:apples\n", 0o600)
+        machine.shell("systemctl disable --now nginx; systemctl enable postgresql")
+    primary, *standbys = machines
+    primary.run("systemctl", "start", "postgresql")
+    primary.run("runuser", "-u", "postgres", "psql", text="""SET synchronous_commit = local;
+        CREATE USER copier REPLICATION PASSWORD 'pears'; CREATE USER shop PASSWORD 'apples';
+        CREATE DATABASE shop OWNER shop""")
+    in_parallel(lambda machine: machine.shell(f"""
+        data=$(echo /var/lib/postgresql/*/main)
+        rm -r $data
+        runuser -u postgres -- pg_basebackup -D $data -R -c fast -d 'host={primary.address} user=copier password=pears'
+        systemctl start postgresql"""), standbys)
+    wait_for("both standbys stream", lambda: primary.shell(
+        "runuser -u postgres -- psql -Atc 'SELECT sync_state FROM pg_stat_replication'").count("quorum") == 2)
+
+
+def postgres(args, timeline, machines):
+    page = "tutorial-postgres.md"
+    claim(sum(bool(step["command"]) for step in STEP.finditer(read(f"{TOP}/doc/{page}"))) == 5, "not five commands")
+    machines += [Machine(f"db{n}", 10 + n, args) for n in (1, 2, 3)]
+    follow(page, machines, [], args, timeline, lambda: start_replication(machines))
+    enter(machines[1], "psql -h 10.88.0.11 -U shop -Atc 'SELECT pg_is_in_recovery(), count(*) FROM orders'", "t|2",
+          timeline)
 
 
 def monitoring(args, timeline, machines):

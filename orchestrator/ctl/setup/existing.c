@@ -64,6 +64,7 @@ static bool has_node(const struct conf_doc *doc, const struct login *node)
 static bool compare(const struct ctl *ctl, const struct plan *plan, const struct conf_doc *doc)
 {
     const struct setup_options *given = &ctl->setup;
+    const char *target = plan->check[0] == 'h' ? "url" : "port";
     const struct {
         const char *option, *given, *map, *setting, *wanted;
     } rows[] = {
@@ -72,7 +73,7 @@ static bool compare(const struct ctl *ctl, const struct plan *plan, const struct
         {"interface", given->interface, "vips", "interface", plan->interface},
         {"reach", given->reach, "vips", "interface", plan->interface},
         {"monitor", given->only_monitors ? "" : NULL, "checks", "scope", "node"},
-        {"check", given->check, "checks", plan->check[0] == 'h' ? "url" : "port", plan->check},
+        {"check", given->check, "checks", plan->postgres.is_wanted ? "type" : target, plan->check},
         {"restart", given->restart, "services", "restart", plan->restart},
         {"mail", given->mail, "receivers", "to", plan->mail},
         {"mail-server", given->mail_server, "receivers", "server", plan->mail_server},

@@ -64,6 +64,7 @@ struct attempt {
     struct channel *channel;
     int err;
     bool is_sudo_refused;
+    bool has_sent_key;
     char text[ERR_TEXT_SIZE];
 };
 
@@ -218,15 +219,25 @@ static bool copy_key(const struct login *login, const char *public_path)
     return is_copied;
 }
 
-/* True: the key was installed on the node. */
-static bool offer_key(const struct ctl *ctl, const struct login *login, const struct buf *key)
+static bool is_key_due(const struct ctl *ctl, const struct attempt *attempt)
 {
+    return ctl->setup.sends_key && !attempt->has_sent_key;
+}
+
+/* True: the key was installed on the node. */
+static bool offer_key(const struct ctl *ctl, struct attempt *attempt, const struct buf *key)
+{
+    const struct login *login = attempt->login;
     char public_path[PATH_MAX], port[16] = "";
     struct buf line;
     text_format(public_path, sizeof(public_path), "%s.pub", login->key_path);
     bool can_copy = access(public_path, R_OK) == 0;
-    if (can_copy && has_terminal() && !ctl->says_yes && !ctl->is_dry_run &&
-        ask_yes(ctl, "Install Ephor's key there now, with your own login (ssh-copy-id)?") &&
+    bool is_demanded = is_key_due(ctl, attempt);
+    attempt->has_sent_key = true;
+    if (can_copy && !ctl->is_dry_run &&
+        (is_demanded ||
+         (has_terminal() && !ctl->says_yes &&
+          ask_yes(ctl, "Install Ephor's key there now, with your own login (ssh-copy-id)?"))) &&
         copy_key(login, public_path))
         return true;
     if (login->port != 22)
@@ -286,15 +297,16 @@ static bool verify(const struct ctl *ctl, struct attempt *attempt, const struct 
         try_login(attempt, key, known_hosts);
     while (attempt->err != ERR_OK) {
         fflush(stdout);
-        if (!attempt->is_sudo_refused)
+        if (!attempt->is_sudo_refused && !(is_login_refused(attempt) && is_key_due(ctl, attempt)))
             out_error("%s: %s", login->node, attempt->text);
         bool may_retry = attempt->is_sudo_refused
                              ? forgo_sudo(attempt)
-                             : is_login_refused(attempt) && offer_key(ctl, login, key);
+                             : is_login_refused(attempt) && offer_key(ctl, attempt, key);
         if (!may_retry)
             return ctl->is_dry_run && is_login_refused(attempt);
         try_login(attempt, key, known_hosts);
     }
+    login->works = true;
     printf("%s: the login as %s works%s\n", login->node, login->user,
            login->uses_sudo ? ", with sudo" : "");
     return true;
@@ -311,7 +323,8 @@ static bool offer_program(const struct ctl *ctl, const struct attempt *attempt)
         printf("Would copy ephor-node to %s\n", login->node);
     if (ctl->is_dry_run || !(is_demanded || asks))
         return true;
-    return node_program_copy(ctl, attempt->loop, attempt->ssh, login->node, asks) || asks;
+    const struct login_session session = {attempt->loop, attempt->ssh, login->node};
+    return node_program_copy(ctl, &session, asks) || asks;
 }
 
 bool login_verify(const struct ctl *ctl, struct login *login)
@@ -334,4 +347,28 @@ bool login_verify(const struct ctl *ctl, struct login *login)
     file_close(&key);
     file_close(&known_hosts);
     return is_verified;
+}
+
+bool login_visit(const struct login *login, login_visit_fn *visit, void *data)
+{
+    struct login again = *login;
+    struct attempt attempt = {.loop = loop_new(), .login = &again};
+    struct buf key, known_hosts;
+    struct errbuf e;
+    PRE(attempt.loop != NULL);
+    again.command = NULL;
+    /* The host key of the login makes this file optional. */
+    file_read(login->known_hosts_path, &conf_file_known_hosts, &known_hosts, &e);
+    attempt.err = file_read(login->key_path, &conf_file_ssh_key, &key, &e);
+    if (attempt.err == ERR_OK)
+        try_login(&attempt, &key, &known_hosts);
+    if (attempt.err != ERR_OK)
+        out_error("%s: %s", login->node, attempt.ssh == NULL ? e.text : attempt.text);
+    const struct login_session session = {attempt.loop, attempt.ssh, login->node};
+    bool is_done = attempt.err == ERR_OK && visit(&session, data);
+    ssh_free(attempt.ssh);
+    loop_free(attempt.loop);
+    file_close(&key);
+    file_close(&known_hosts);
+    return is_done;
 }

@@ -18,6 +18,7 @@ struct login {
     bool is_sudo_optional; /* uses_sudo is cleared if sudo does not work */
     bool may_hold;         /* addresses, so that ephor-node is worth a question */
     bool was_asked;        /* The operator has answered a question, so this is not a script. */
+    bool works;            /* A dry run goes on without that. */
     const char *key_path, *known_hosts_path;
     char host_key[LOGIN_HOST_KEY_SIZE]; /* that of the configuration, then the confirmed one */
     const char *command;                /* to run there; NULL: none */
@@ -32,5 +33,16 @@ bool login_set_user(struct login *login, const char *user); /* likewise; NULL ch
 /* Also copies ephor-node, if an option or the operator says so. False: the reason was printed. With
  * --dry-run nothing is asked, and only the host key is needed. */
 bool login_verify(const struct ctl *ctl, struct login *login);
+
+struct login_session {
+    struct loop *loop;
+    struct ssh *ssh;
+    const char *node;
+};
+typedef bool login_visit_fn(const struct login_session *session, void *data);
+
+/* Logs in to a node whose host key is known, and returns the result of `visit`. If the login fails,
+ * it prints the reason. */
+bool login_visit(const struct login *login, login_visit_fn *visit, void *data);
 
 #endif

@@ -5,6 +5,7 @@
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/ctl/ensure.h"
 #include "orchestrator/ctl/setup/node_edit.h"
+#include "orchestrator/ctl/setup/node_program.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/now.h"
 
@@ -15,6 +16,7 @@
 enum { ASK_MS = 2000, LOGINS_MS = 15000 /* a refused login is repeated after about 10 s */ };
 
 struct addition {
+    const struct ctl *ctl;
     const char *config;
     bool is_daemons; /* the running ephord reads this file */
     struct conf *conf;
@@ -200,6 +202,7 @@ static int activate(const struct ctl *ctl, const struct addition *add, const jso
         return CTL_OK;
     }
     applying.operand_count = 1;
+    applying.forces = false;  /* That option only concerns edited scripts. */
     applying.is_quiet = true; /* The file would warn that nothing uses the new node yet. */
     int code = apply_config(&applying);
     if (code == CTL_FAILED && !ctl->wants_all)
@@ -246,9 +249,19 @@ static json_t *list_names(const struct ctl *ctl, const struct conf *conf)
     return names;
 }
 
+static bool update_scripts(const struct login_session *session, void *data)
+{
+    const struct addition *add = data;
+    return node_program_update_scripts(add->ctl, session, conf_policy(add->conf));
+}
+
 static int add_node(const struct ctl *ctl, struct addition *add, const char *name)
 {
     if (!describe(ctl, add, name) || !login_verify(ctl, &add->login))
+        return CTL_FAILED;
+    if (ctl->setup.updates_scripts && ctl->is_dry_run)
+        printf("Would update the scripts for databases on %s\n", name);
+    else if (ctl->setup.updates_scripts && !login_visit(&add->login, update_scripts, add))
         return CTL_FAILED;
     if (!ctl->is_dry_run)
         return write_node(ctl, add);
@@ -279,7 +292,7 @@ static int add_nodes(const struct ctl *ctl, struct addition *add, const json_t *
 
 int run_node(const struct ctl *ctl)
 {
-    struct addition add = {.conf = NULL};
+    struct addition add = {.ctl = ctl};
     struct errbuf e;
     if (strcmp(ctl->operands[0], "add") != 0) {
         out_error(

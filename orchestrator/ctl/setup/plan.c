@@ -150,7 +150,14 @@ static bool set_vip(struct plan *plan, const char *text)
 
 static bool set_check(struct plan *plan, const char *text)
 {
-    int64_t port;
+    int64_t port = 0;
+    if (strcmp(text, "postgres") == 0 ||
+        (text_starts_with(text, "postgres:") &&
+         text_parse_int(text + strlen("postgres:"), 1, 65535, &port))) {
+        plan->postgres.is_wanted = true;
+        plan->postgres.port = (int)port;
+        return text_copy(plan->check, sizeof(plan->check), "postgres");
+    }
     if (text_parse_int(text, 1, 65535, &port))
         return text_format(plan->check, sizeof(plan->check), "%d", (int)port);
     if (text[0] == '/' && text_format(plan->check, sizeof(plan->check), "http://$ADDRESS$%s", text))
@@ -158,7 +165,7 @@ static bool set_check(struct plan *plan, const char *text)
     /* With a fixed host all nodes would get the same result. */
     if (text_starts_with(text, "http") && strstr(text, "://$ADDRESS$") != NULL)
         return keep(plan->check, CONF_TYPE_TEXT, text);
-    out_error("'%s' is not a path such as /healthz, a TCP port, or a URL such as "
+    out_error("'%s' is not a path such as /healthz, a TCP port, postgres[:PORT], or a URL such as "
               "'https://$ADDRESS$:8443/' (in single quotes for the shell)",
               text);
     return false;
@@ -265,25 +272,35 @@ static bool read_nodes(const struct setup_options *given, bool asks, struct plan
     return true;
 }
 
+static bool read_restart(const struct setup_options *given, bool asks, struct plan *plan)
+{
+    char restart[ANSWER_SIZE];
+    if (plan->postgres.is_wanted) {
+        if (given->restart != NULL)
+            out_error("Ephor's script starts and stops PostgreSQL: remove --restart");
+        return given->restart == NULL;
+    }
+    text_format(restart, sizeof(restart), "systemctl restart %s",
+                strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
+    return read_one(plan, given->restart, asks ? "Command that restarts it, or none" : NULL,
+                    asks ? restart : "none", set_restart);
+}
+
 static bool read_service(const struct ctl *ctl, bool asks, struct plan *plan)
 {
     const struct setup_options *given = &ctl->setup;
-    char restart[ANSWER_SIZE];
     if (asks)
         puts("This sets up a service with failover. To only monitor machines, add --monitor.");
     if (!read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
         !read_nodes(given, asks, plan))
         return false;
-    text_format(restart, sizeof(restart), "systemctl restart %s",
-                strcmp(plan->service, "web") == 0 ? "nginx" : plan->service);
     return read_one(plan, given->reach, asks && given->reach == NULL ? reach_explain() : NULL,
                     "lan", reach_set) &&
            read_one(plan, given->vip, asks ? reach_address_question(plan) : NULL, "none",
                     set_vip) &&
-           read_one(plan, given->check, asks ? "Check: an HTTP path, or a TCP port" : NULL, "/",
-                    set_check) &&
-           read_one(plan, given->restart, asks ? "Command that restarts it, or none" : NULL,
-                    asks ? restart : "none", set_restart) &&
+           read_one(plan, given->check,
+                    asks ? "Check: an HTTP path, a TCP port, or postgres" : NULL, "/", set_check) &&
+           read_restart(given, asks, plan) &&
            (given->interface == NULL ||
             keep(plan->interface, CONF_TYPE_INTERFACE, given->interface));
 }

@@ -6,6 +6,7 @@
 #include "orchestrator/ctl/setup/reach.h"
 
 enum { ANSWER_SIZE = 1024, PLAN_CONTROLLERS_MAX = 9, PLAN_MEMBERS_MAX = 16, PLAN_NODES_MAX = 1000 };
+enum { PLAN_POSTGRES_PORT = 5432 };
 
 struct plan {
     bool only_monitors;
@@ -16,9 +17,15 @@ struct plan {
     int node_count;
     char vip[ANSWER_SIZE];       /* "": none */
     char interface[ANSWER_SIZE]; /* "": the nodes are asked */
-    char check[ANSWER_SIZE];     /* a URL with $ADDRESS$, or a port */
+    char check[ANSWER_SIZE];     /* a URL with $ADDRESS$, a port, or "postgres" */
     char restart[ANSWER_SIZE];   /* "": it is only moved */
     enum reach reach;
+    struct {
+        bool is_wanted; /* It replaces the check and the restart. */
+        int port;       /* With 0, the nodes are asked. */
+        int primary;    /* This is an index into the nodes. */
+        int synchronous;
+    } postgres;
     struct plan_controller {
         char name[ANSWER_SIZE], address[ANSWER_SIZE];
     } controllers[PLAN_CONTROLLERS_MAX]; /* this one first; none: it runs alone */

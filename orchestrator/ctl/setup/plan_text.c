@@ -3,8 +3,11 @@
 
 #include "orchestrator/config/config.h"
 #include "orchestrator/ctl/setup/node_edit.h"
+#include "orchestrator/ctl/setup/postgres.h"
 
 #include <string.h>
+
+#define SCRIPT(verb) "[ \"" POSTGRES_SCRIPT "\", \"" verb "\" ]"
 
 enum { PRIORITY_FIRST = 100, PRIORITY_STEP = 5 };
 
@@ -60,6 +63,54 @@ static void put_groups(const struct ctl *ctl, const struct usual_login *usual, s
     buf_text(out, " };\n");
 }
 
+static void put_vip_and_mode(const struct plan *plan, struct buf *out)
+{
+    if (plan->vip[0] != '\0')
+        buf_format(out, "    vips = [ \"%s\" ];\n", plan->service);
+    if (plan->observes)
+        buf_format(out, "    mode = \"observe\"; # Remove this when 'ephorctl adopt %s' says so.\n",
+                   plan->service);
+}
+
+static void put_postgres(const struct plan *plan, struct buf *out)
+{
+    buf_format(out,
+               "\n# If the primary fails, the standby with the newest data is promoted; see "
+               "databases.md.\nservices : {\n  %s : {\n    members = (",
+               plan->service);
+    for (int i = 0; i < plan->node_count; i++)
+        buf_format(out, "%s { node = \"%s\"; }", i == 0 ? "" : ",", plan->nodes[i].node);
+    buf_text(out, " );\n    checks = [ \"postgres\" ];\n");
+    put_vip_and_mode(plan, out);
+    buf_format(out,
+               "    promote : { command = %s; timeout = \"5m\"; };\n"
+               "    demote = %s;\n"
+               "    replication : {\n"
+               "      position = %s;\n"
+               "      rejoin = %s;\n"
+               "      verify = %s;\n",
+               SCRIPT("promote"), SCRIPT("demote"), SCRIPT("position"), SCRIPT("rejoin"),
+               SCRIPT("verify"));
+    if (plan->postgres.synchronous > 0)
+        buf_format(
+            out,
+            "      synchronous = %d; # as in synchronous_standby_names\n"
+            "      # A lost primary can acknowledge nothing once its standbys have left it.\n"
+            "      detach = %s;\n"
+            "    };\n",
+            plan->postgres.synchronous, SCRIPT("detach"));
+    else
+        buf_format(out,
+                   "      max_lag = 1048576; # If more bytes would be lost, you decide.\n"
+                   "    };\n"
+                   "    # A primary that is cut off closes its port and stops before another one "
+                   "is promoted.\n"
+                   "    fencing = \"lease\";\n"
+                   "    role_lease : { ports = [ %d ]; stop = %s; };\n",
+                   plan->postgres.port, SCRIPT("halt"));
+    buf_text(out, "  };\n};\n");
+}
+
 static void put_service(const struct plan *plan, struct buf *out)
 {
     buf_format(out,
@@ -73,11 +124,7 @@ static void put_service(const struct plan *plan, struct buf *out)
         buf_format(out, "%s { node = \"%s\"; priority = %d; }", i == 0 ? "" : ",\n               ",
                    plan->nodes[i].node, PRIORITY_FIRST - PRIORITY_STEP * i);
     buf_format(out, " );\n    checks = [ \"%s\" ];\n", plan->check[0] == 'h' ? "http" : "tcp");
-    if (plan->vip[0] != '\0')
-        buf_format(out, "    vips = [ \"%s\" ];\n", plan->service);
-    if (plan->observes)
-        buf_format(out, "    mode = \"observe\"; # Remove this when 'ephorctl adopt %s' says so.\n",
-                   plan->service);
+    put_vip_and_mode(plan, out);
     if (plan->restart[strspn(plan->restart, " \t")] != '\0') {
         buf_text(out, "    restart = ");
         put_command(out, plan->restart);
@@ -106,7 +153,9 @@ static void put_guarding(const struct plan *plan, struct buf *out)
 {
     buf_text(out,
              "\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");
-    if (plan->check[0] == 'h') {
+    if (plan->postgres.is_wanted) {
+        buf_format(out, "  postgres : { type = \"postgres\"; port = %d;", plan->postgres.port);
+    } else if (plan->check[0] == 'h') {
         buf_text(out, "  http : { type = \"http\";");
         put_setting(out, "url", plan->check);
         put_setting(out, "slow", "1s");
@@ -131,7 +180,10 @@ static void put_guarding(const struct plan *plan, struct buf *out)
         reach_write_settings(plan, out);
         buf_text(out, " };\n};\n");
     }
-    put_service(plan, out);
+    if (plan->postgres.is_wanted)
+        put_postgres(plan, out);
+    else
+        put_service(plan, out);
 }
 
 static const char monitoring[] =

@@ -122,7 +122,8 @@ void reach_write_settings(const struct plan *plan, struct buf *out)
                "be exempt.\n"
                "    ports : {%s guarded = [ %ld ]; exempt = [ %s ]; };\n ",
                plan->reach == REACH_BALANCER ? " probe = " PROBE_PORT ";" : "",
-               checked_port(plan->check), buf_string(&exempt));
+               plan->postgres.is_wanted ? plan->postgres.port : checked_port(plan->check),
+               buf_string(&exempt));
     buf_close(&exempt);
 }
 

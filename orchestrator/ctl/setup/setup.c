@@ -2,7 +2,9 @@
  * result exists, so the command can be repeated, and no file is ever replaced. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ensure.h"
+#include "orchestrator/ctl/setup/bundle_delivery.h"
 #include "orchestrator/ctl/setup/existing.h"
+#include "orchestrator/ctl/setup/postgres.h"
 #include "orchestrator/ctl/setup/start.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/pki/cluster_files.h"
@@ -49,6 +51,19 @@ static bool make_key(const struct ctl *ctl, const char *path)
     return true;
 }
 
+static bool find_interface(const struct ctl *ctl, struct plan *plan)
+{
+    if (!plan_find_interface(plan))
+        return false;
+    if (plan->vip[0] == '\0' || plan->interface[0] != '\0')
+        return true;
+    if (ctl->is_dry_run) /* there was no login */
+        return text_copy(plan->interface, sizeof(plan->interface), "as-on-the-nodes");
+    out_error("'ip route get %s' finds no interface on the nodes; name it with --interface",
+              plan->vip);
+    return false;
+}
+
 static bool verify_nodes(const struct ctl *ctl, struct plan *plan)
 {
     char key[PATH_MAX], known_hosts[PATH_MAX], command[ANSWER_SIZE];
@@ -58,25 +73,17 @@ static bool verify_nodes(const struct ctl *ctl, struct plan *plan)
     for (int i = 0; i < plan->node_count; i++) {
         struct login *node = &plan->nodes[i];
         node->is_sudo_optional = plan->vip[0] == '\0';
-        node->may_hold = plan->vip[0] != '\0';
+        node->may_hold = plan->vip[0] != '\0' && !plan->postgres.is_wanted;
         node->was_asked = plan_needs_questions(ctl);
         node->key_path = key;
         node->known_hosts_path = system_sibling(known_hosts, ctl->config, "known_hosts");
         node->command = plan_interface_command(plan, command);
         are_good &= login_verify(ctl, node);
     }
-    if (!are_good) {
-        out_error("no configuration was written; fix this, and repeat the command");
-        return false;
-    }
-    if (!plan_find_interface(plan))
-        return false;
-    if (plan->vip[0] == '\0' || plan->interface[0] != '\0')
+    if (are_good && find_interface(ctl, plan) && postgres_recognize(ctl, plan) &&
+        (!plan->postgres.is_wanted || postgres_prepare(ctl, plan)))
         return true;
-    if (ctl->is_dry_run) /* there was no login */
-        return text_copy(plan->interface, sizeof(plan->interface), "as-on-the-nodes");
-    out_error("'ip route get %s' finds no interface on the nodes; name it with --interface",
-              plan->vip);
+    out_error("no configuration was written; fix this, and repeat the command");
     return false;
 }
 
@@ -237,6 +244,22 @@ static int add_controllers(const struct ctl *ctl, const struct plan *plan)
     return code;
 }
 
+static int send_bundles(const struct ctl *ctl, const struct plan *plan, const struct conf *conf,
+                        bool *changes)
+{
+    for (int i = 1; i < plan->controller_count; i++) {
+        char path[PATH_MAX];
+        if (!exists(bundle_of(ctl, plan->controllers[i].name, path)))
+            continue;
+        if (!bundle_deliver(ctl, conf, &plan->controllers[i], path)) {
+            out_error("not all controllers are set up; fix this, and repeat the command");
+            return CTL_FAILED;
+        }
+        *changes |= !exists(path);
+    }
+    return CTL_OK;
+}
+
 /* ---------------------------------------------------------------- the command */
 
 static void print_page_url(const struct conf_local *local)
@@ -278,7 +301,8 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
     if (policy->n_vips > 0)
         printf(policy->services[policy->vips[0]->service]->observed
                    ? "  take it over:      ephorctl adopt %s\n"
-                   : "  test a failover:   ephorctl drill %s\n",
+               : policy->n_replications > 0 ? "  try a move:        ephorctl switchover %s\n"
+                                            : "  test a failover:   ephorctl drill %s\n",
                policy->services[policy->vips[0]->service]->name);
     if (policy->n_receivers > 0)
         printf("  test a receiver:   ephorctl notify test %s\n", policy->receivers[0]->name);
@@ -317,6 +341,8 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
         code = add_controllers(&ctl, plan);
     if (code == CTL_OK && changes && plan->gateway[0] != '\0')
         code = run_cluster(&ctl, "tie-breaker", plan->gateway, NULL);
+    if (code == CTL_OK && ctl.setup.sends_bundles)
+        code = send_bundles(&ctl, plan, conf, &changes);
     if (code == CTL_OK)
         code = start_await_services(&ctl);
     if (code != CTL_OK)
@@ -354,6 +380,11 @@ int run_setup(const struct ctl *given)
         return CTL_USAGE;
     if (ctl.operand_count > 0 && (!plan_needs_questions(&ctl) || ctl.setup.controllers.count > 0)) {
         out_error("a bundle already describes the cluster: remove --node and --controller");
+        return CTL_USAGE;
+    }
+    if (ctl.setup.sends_bundles && ctl.setup.controllers.count == 0 &&
+        !plan_needs_questions(&ctl)) {
+        out_error("--send-bundles needs a --controller NAME=ADDRESS for each controller");
         return CTL_USAGE;
     }
     /* ephord has to know its file by an absolute path. */
