@@ -9,6 +9,8 @@
 
 static struct node_address address_of(const struct kernel *kernel, int32_t number)
 {
+    if (kernel->marker != NULL && number == kernel->count - 1)
+        return *kernel->marker;
     struct node_address address = {.is_v6 = kernel->is_v6, .device = "eth0"};
     size_t last = kernel->is_v6 ? 15 : 3;
     address.bytes[0] = kernel->is_v6 ? 0xfd : 10;
@@ -19,6 +21,8 @@ static struct node_address address_of(const struct kernel *kernel, int32_t numbe
 
 int32_t kernel_number_of(const struct kernel *kernel, const struct lease *lease)
 {
+    if (kernel->marker != NULL && lease->address.bytes[0] == kernel->marker->bytes[0])
+        return kernel->count - 1;
     const uint8_t *end = lease->address.bytes + (lease->address.is_v6 ? 14 : 2);
     return (end[0] * 256 + end[1]) % kernel->count;
 }

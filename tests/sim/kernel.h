@@ -18,6 +18,7 @@ struct kernel_address {
 
 struct kernel {
     struct kernel_address *addresses;
+    const struct node_address *marker; /* It replaces the last address; NULL: none does. */
     int32_t count;
     bool is_v6;
     bool has_rules;

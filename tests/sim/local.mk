@@ -20,6 +20,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_receiver.c tests/sim/whole_situations.c \
 	tests/sim/whole_forks.c tests/sim/whole_forks.h tests/sim/whole_forks_check.c tests/sim/whole_files.c \
 	tests/sim/whole_switching.c tests/sim/whole_switching.h \
+	tests/sim/whole_isolation.c tests/sim/whole_isolation.h tests/sim/whole_isolation_check.c tests/sim/whole_warden.c \
 	tests/sim/whole_votes.c tests/sim/whole_votes.h \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
@@ -99,7 +100,7 @@ VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh 
 # runs only then.
 .PHONY: check-whole
 check-whole: whole
-	@for s in $${SCENARIOS:-general rolls databases gray health switching drills traps removal promises sites discovery pair fenced_pair forks}; do for n in 1 2 3 5; do \
+	@for s in $${SCENARIOS:-general rolls databases gray health switching detach role_lease drills traps removal promises sites discovery pair fenced_pair forks}; do for n in 1 2 3 5; do \
 	  case $$s in *pair | forks) test $$n = 2 || continue ;; esac; \
 	  began=$$(date +%s); \
 	  ./whole --scenario $$s --servers $$n --seeds $${SEEDS:-20000} --first $${FIRST:-1} \

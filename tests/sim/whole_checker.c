@@ -8,6 +8,7 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_health.h"
+#include "tests/sim/whole_isolation.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -105,7 +106,7 @@ static void look(struct run *run, const Ephor__Check *check)
     } else if (!answers || state == WHOLE_HUNG) {
         text_copy(o->reason, sizeof(o->reason), state == WHOLE_HUNG ? "hung" : "timeout");
         o->duration_us = 1000 * (int64_t)check->timeout_ms;
-    } else if (state == WHOLE_DEAD) {
+    } else if (state == WHOLE_DEAD || whole_warden_closes_ports(node)) {
         text_copy(o->reason, sizeof(o->reason), "refused");
     } else if (!is_node && !plays_its_part(whole, node, service)) {
         text_copy(o->reason, sizeof(o->reason), "read only");

@@ -3,8 +3,10 @@
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_database.h"
+#include "tests/sim/whole_isolation.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Planted mistakes. */
@@ -15,7 +17,7 @@
 #define WHOLE_NODE_FORGETS_ORDERS 0
 #endif
 
-enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000 };
+enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000, TIMEOUT_US = 2000000, ARM_MAX_US = 50000 };
 
 struct whole_command {
     struct whole_node *node;
@@ -29,6 +31,9 @@ struct whole_command {
     int64_t ready_cs, until_cs;
     bool overlaps; /* EPHOR_ORDER_OVERLAPS */
     bool is_repair;
+    bool hangs; /* until its timeout, before or after it has had its effect */
+    bool ends_role, has_watchdog;
+    int64_t grace_ms; /* It arms the node, unless this is 0. */
     int64_t argc;
 };
 
@@ -40,8 +45,8 @@ struct whole_command *whole_command_begin(struct whole_node *node, struct channe
     command->channel = channel;
     command->ready_cs = whole_node_uptime_cs(node);
     whole_node_boot_id(node, boot);
-    snprintf(line, sizeof(line), "ready %lld %s %llu cluster", (long long)command->ready_cs, boot,
-             (unsigned long long)node->epoch);
+    snprintf(line, sizeof(line), "ready %lld %s %llu%s cluster", (long long)command->ready_cs, boot,
+             (unsigned long long)node->epoch, node->whole->isolation != NULL ? ",roles" : "");
     whole_channel_tell(channel, line);
     return command;
 }
@@ -49,6 +54,17 @@ struct whole_command *whole_command_begin(struct whole_node *node, struct channe
 static int32_t service_of(const char *key)
 {
     return key[0] == 's' ? key[1] - '1' : 0;
+}
+
+/* ... ends, or ... arm MARKER PORTS GRACE_MS WATCHDOG */
+static void parse_role(struct whole_command *command, const char *line)
+{
+    const char *word = strstr(line, " arm ");
+    for (int i = 0; i < 3 && word != NULL; i++)
+        word = strchr(word + 1, ' ');
+    command->grace_ms = word == NULL ? 0 : strtol(word, NULL, 10);
+    command->has_watchdog = strstr(line, " /dev/") != NULL;
+    command->ends_role = strstr(line, " ends") != NULL;
 }
 
 /* EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC */
@@ -70,6 +86,7 @@ static bool parse_command(struct whole_command *command, const char *line)
         !text_parse_int(words[6], 0, 8, &command->argc))
         return false;
     command->is_repair = strstr(line, " repair") != NULL;
+    parse_role(command, line);
     command->epoch = (uint64_t)epoch;
     command->order = (uint64_t)order;
     text_copy(command->boot, sizeof(command->boot), words[1]);
@@ -95,6 +112,10 @@ static bool do_verb(const struct whole_command *command)
     if (command->primary != NULL)
         return whole_database_rejoin(node, command->primary, command->overlaps);
     whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
+    if (strcmp(verb, "detach") == 0)
+        return whole_database_detach(node);
+    if (strcmp(verb, "demote") == 0 && node->whole->isolation != NULL)
+        node->services[service] = WHOLE_RUNS; /* The scripts start a halted server as a standby. */
     node->is_self_started[service] &= strcmp(verb, "stop") != 0 && strcmp(verb, "demote") != 0;
     if (is_promotion || strcmp(verb, "demote") == 0) {
         node->leads[service] = is_promotion;
@@ -114,8 +135,14 @@ static void on_command_end(struct whole_call *call)
     int status =
         sim_percent(&call->whole->world->random, call->whole->is_responsive ? 0 : 8) ? 1 : 0;
     char line[32];
+    if (command->hangs)
+        status = sim_percent(&call->whole->world->random, 50);
     if (status == 0 && !do_verb(command))
         status = 1;
+    if (command->hangs)
+        status = 124;
+    if (status == 0 && command->ends_role)
+        whole_warden_note_stop(node, command->order);
     if (done->order == command->order && !command->is_repair)
         done->status = status;
     done->end_cs = whole_node_uptime_cs(node);
@@ -129,7 +156,8 @@ static void interrupt_service(const struct whole_command *command)
 {
     struct whole_node *node = command->node;
     enum whole_scenario scenario = node->whole->profile.scenario;
-    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES && scenario != WHOLE_HEALTH)
+    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES && scenario != WHOLE_HEALTH &&
+        node->whole->isolation == NULL)
         return;
     node->services[command->service] = WHOLE_DEAD;
     whole_database_boot(node);
@@ -142,7 +170,22 @@ static void on_lock(struct whole_call *call)
     carry_out(call->data);
 }
 
-/* One order at a time for each key. */
+static bool hangs(struct whole *whole)
+{
+    return whole->isolation != NULL && !whole->is_responsive &&
+           sim_percent(&whole->world->random, 8);
+}
+
+static void on_arm(struct whole_call *call)
+{
+    struct whole_command *command = call->data;
+    report_end(command, whole_node_uptime_cs(call->node) >= command->until_cs
+                            ? "late"
+                            : whole_warden_arm(call->node, command->order, command->grace_ms,
+                                               command->has_watchdog));
+}
+
+/* One order at a time for each key, apart from arming. */
 static void carry_out(struct whole_command *command)
 {
     struct whole_node *node = command->node;
@@ -152,7 +195,7 @@ static void carry_out(struct whole_command *command)
     uint64_t last = command->epoch < done->epoch + WHOLE_FORGETS_EPOCHS ? done->order : 0;
     char text[64], boot[16];
     whole_node_boot_id(node, boot);
-    if (*busy_us > whole->world->now_us) {
+    if (*busy_us > whole->world->now_us && command->grace_ms == 0) {
         whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_lock, command);
     } else if (whole_node_is_claimed(node)) {
         report_end(command, "refused it belongs to another cluster");
@@ -162,6 +205,12 @@ static void carry_out(struct whole_command *command)
         snprintf(text, sizeof(text), "outranked %llu the epoch is old",
                  (unsigned long long)node->epoch);
         report_end(command, text);
+    } else if (command->grace_ms != 0) {
+        whole_call_in(whole,
+                      hangs(whole) ? TIMEOUT_US : sim_between(&whole->world->random, 0, ARM_MAX_US),
+                      NULL, node, on_arm, command);
+    } else if (node->warden.is_expired && !command->ends_role) {
+        report_end(command, "refused the role has expired");
     } else if (last > command->order) {
         report_end(command, "refused a newer order was carried out");
     } else if (last == command->order && !command->is_repair && !WHOLE_NODE_FORGETS_ORDERS) {
@@ -181,7 +230,10 @@ static void carry_out(struct whole_command *command)
         if (strcmp(command->verb, "restart") == 0)
             interrupt_service(command);
         int64_t most_us = command->primary != NULL ? REJOIN_MAX_US : COMMAND_MAX_US;
-        *busy_us = whole->world->now_us + sim_between(&whole->world->random, 1000, most_us);
+        command->hangs = hangs(whole);
+        *busy_us =
+            whole->world->now_us +
+            (command->hangs ? TIMEOUT_US : sim_between(&whole->world->random, 1000, most_us));
         whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_command_end, command);
     }
 }

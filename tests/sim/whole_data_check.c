@@ -116,6 +116,7 @@ static void check_choice(struct whole *whole, const struct whole_truth *truth,
                    "n%d is chosen without %u acknowledged writes, %u of them known, and %s",
                    node + 1, loss.all, loss.known, flaw);
     db->denies_loss = false;
+    db->chosen = &whole->nodes[node];
 }
 
 void whole_data_check_step(struct whole *whole, const struct whole_truth *truth,
@@ -130,6 +131,15 @@ void whole_data_check_step(struct whole *whole, const struct whole_truth *truth,
 
 /* ---- the commands */
 
+void whole_data_check_acknowledged(const struct whole_node *node, uint16_t write)
+{
+    const struct whole_database *db = node->whole->database;
+    if (db->chosen != NULL && !db->copies[db->chosen->index].has[write])
+        sim_broken(node->whole->world, "DATA-FIRST",
+                   "%s acknowledges a write after %s was chosen without it", node->name,
+                   db->chosen->name);
+}
+
 void whole_data_check_promoted(const struct whole_node *node)
 {
     const struct whole_database *db = node->whole->database;
@@ -137,6 +147,8 @@ void whole_data_check_promoted(const struct whole_node *node)
         whole_forks_check_promoted(node);
         return;
     }
+    if (node->whole->isolation != NULL && node != db->chosen)
+        return; /* It was replaced during its promotion, and will acknowledge nothing. */
     for (uint32_t i = 0; i < db->write_count; i++)
         if (is_owed(&db->writes[i]) && !db->writes[i].is_dropped && !db->copies[node->index].has[i])
             sim_broken(node->whole->world, "DATA-FIRST",

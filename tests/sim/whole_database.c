@@ -6,6 +6,7 @@
 
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole_forks.h"
+#include "tests/sim/whole_isolation.h"
 #include "tests/sim/whole_sites.h"
 
 #include <stdio.h>
@@ -86,7 +87,8 @@ static bool is_connected(const struct whole_node *standby, const struct whole_no
 {
     return runs(standby) && runs(source) && !standby->is_unplugged && !source->is_unplugged &&
            !standby->whole->is_filtered && !standby->whole->link.is_split &&
-           !copy_of(standby)->is_stalled && !whole_sites_separate(standby, source);
+           !copy_of(standby)->is_stalled && !whole_sites_separate(standby, source) &&
+           !whole_warden_closes_ports(standby) && !whole_warden_closes_ports(source);
 }
 
 static bool is_streaming(const struct whole_node *standby)
@@ -106,8 +108,10 @@ void whole_database_receive(struct whole_node *standby)
         return;
     const struct whole_copy *source = copy_of(copy->source);
     for (uint32_t i = 0; i < source->count; i++)
-        if (!copy->has[source->log[i]])
+        if (!copy->has[source->log[i]]) {
             append(copy, source->log[i]);
+            whole->database->writes[source->log[i]].receivers |= (uint8_t)(1U << standby->index);
+        }
     copy->waiting = copy->count;
 }
 
@@ -140,8 +144,12 @@ static void acknowledge(struct whole_node *primary)
     for (; copy->waiting < copy->count; copy->waiting++) {
         struct whole_write *write = &whole->database->writes[copy->log[copy->waiting]];
         uint32_t confirming = count_confirming(primary, copy->log[copy->waiting]);
+        if (whole->isolation != NULL) /* A confirmation outlasts the standby's connection. */
+            confirming = (uint32_t)__builtin_popcount(write->receivers);
         if (confirming < standbys_needed(primary))
             return;
+        if (whole->isolation != NULL)
+            whole_data_check_acknowledged(primary, copy->log[copy->waiting]);
         write->is_acknowledged = write->is_of_client;
         write->is_unconfirmed = confirming < whole->profile.synchronous;
         whole->totals->writes += write->is_of_client;
@@ -153,6 +161,8 @@ static void acknowledge(struct whole_node *primary)
 /* With two histories, each holder of the address may have clients. */
 static bool has_clients(const struct whole_node *node)
 {
+    if (node->whole->isolation != NULL)
+        return !whole_warden_closes_ports(node);
     return node->whole->forks != NULL ? whole_node_holds(node, 0) && !node->is_unplugged
                                       : node == whole_server_of(node->whole, 0);
 }
@@ -212,13 +222,18 @@ void whole_database_begin(struct whole *whole)
 
 /* ---- commands */
 
+static bool boots_standby(const struct whole *whole)
+{
+    return !whole->profile.has_timelines || whole->profile.boots_standby;
+}
+
 void whole_database_boot(struct whole_node *node)
 {
     if (node->whole->database == NULL)
         return;
     struct whole_copy *copy = copy_of(node);
     copy->runs_since_promotion = false;
-    copy->is_primary &= node->whole->profile.has_timelines;
+    copy->is_primary &= !boots_standby(node->whole);
     copy->waiting = copy->count;
     node->leads[0] = copy->is_primary;
 }
@@ -231,7 +246,8 @@ void whole_database_set_role(struct whole_node *node, bool is_primary)
     if (is_primary) {
         node->whole->totals->promotions++;
         whole_data_check_promoted(node);
-        copy->runs_since_promotion |= copy->source != NULL;
+        copy->runs_since_promotion |= copy->source != NULL || copy->is_detached;
+        copy->is_detached = false;
         copy->source = NULL;
     }
     if (is_primary && !copy->is_primary && node->whole->profile.has_timelines)
@@ -268,6 +284,17 @@ bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary, 
     whole_trace(node->whole, "%s follows %s", node->name, primary->name);
     node->whole->totals->rejoins++;
     copy->source = primary;
+    copy->is_detached = false;
+    return true;
+}
+
+bool whole_database_detach(struct whole_node *node)
+{
+    if (!runs(node) || node->leads[0] || copy_of(node)->stays_attached)
+        return false;
+    node->whole->totals->detached++;
+    copy_of(node)->source = NULL;
+    copy_of(node)->is_detached = true;
     return true;
 }
 
@@ -306,6 +333,9 @@ static void format_position(const struct whole_node *node, char *text, size_t si
     if (node->leads[0])
         text_format(text + strlen(text), size - strlen(text), "\036confirming=%u",
                     count_confirming(node, -1));
+    if (node->whole->isolation != NULL && boots_standby(node->whole))
+        text_format(text + strlen(text), size - strlen(text), "%sboots=standby",
+                    node->leads[0] ? " " : "\036");
 }
 
 static void on_question(struct whole_call *call)
@@ -504,5 +534,6 @@ void whole_database_calm(struct whole *whole)
         whole_database_set_stalled(&whole->nodes[n], false);
         whole_database_set_unsynchronized(&whole->nodes[n], false);
     }
-    whole_call_in(whole, REBUILD_AFTER_US, NULL, NULL, on_repair, NULL);
+    if (whole->isolation == NULL) /* There, Ephor has to do without a person. */
+        whole_call_in(whole, REBUILD_AFTER_US, NULL, NULL, on_repair, NULL);
 }

@@ -9,8 +9,9 @@
 enum { WHOLE_WRITES = 2048, WHOLE_BRANCHES = 256 };
 
 struct whole_write {
-    uint8_t branch;  /* the timeline, or the server, on which it was made */
-    uint16_t number; /* a position with at least this number for the branch includes it */
+    uint8_t branch;    /* the timeline, or the server, on which it was made */
+    uint16_t number;   /* a position with at least this number for the branch includes it */
+    uint8_t receivers; /* Bits of the standbys that have confirmed it. */
     bool is_of_client, is_acknowledged;
     bool is_unconfirmed; /* it was acknowledged while synchronous replication was off */
     bool is_given_up;    /* a promotion was allowed to lose it */
@@ -28,6 +29,8 @@ struct whole_copy { /* the data on one node; all of it is durable */
     struct whole_node *source; /* that it follows; NULL: none */
     bool is_primary;           /* by its files, which with timelines decide its role after a boot */
     bool runs_since_promotion;
+    bool is_detached;
+    bool stays_attached;    /* Its detach command fails. */
     bool is_stalled;        /* it receives nothing */
     bool is_unsynchronized; /* as a primary, it waits for no standby */
     uint32_t slow_percent;  /* how often it misses its turn to receive */
@@ -44,7 +47,8 @@ struct whole_database {
     /* What Ephor's log has: whole_data_check.c. */
     uint16_t known[WHOLE_BRANCHES]; /* the furthest position of a primary */
     bool knows_unsynchronized, denies_loss, has_primary;
-    bool is_read_only; /* the active member was a standby in the last report */
+    const struct whole_node *chosen; /* for the newest promotion */
+    bool is_read_only;               /* the active member was a standby in the last report */
 };
 
 /* ---- whole_database.c */
@@ -53,6 +57,7 @@ void whole_database_begin(struct whole *whole);
 void whole_database_boot(struct whole_node *node);
 void whole_database_set_role(struct whole_node *node, bool is_primary);
 bool whole_database_rejoin(struct whole_node *node, struct whole_node *primary, bool overlaps);
+bool whole_database_detach(struct whole_node *node);
 void whole_database_receive(struct whole_node *standby);
 bool whole_database_can_commit(const struct whole_node *node);
 
@@ -76,6 +81,7 @@ void whole_data_check_row(struct whole *whole, const struct journal_row *row);
 void whole_data_check_step(struct whole *whole, const struct whole_truth *truth,
                            const struct core *core);
 
+void whole_data_check_acknowledged(const struct whole_node *node, uint16_t write);
 void whole_data_check_promoted(const struct whole_node *node);
 void whole_data_check_discarded(const struct whole_node *node, uint16_t write); /* by a rejoin */
 

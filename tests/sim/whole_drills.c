@@ -162,8 +162,7 @@ static void cause(struct whole *whole, struct failure failure)
     }
 }
 
-/* The state as the status process prepares it for a simulation. */
-static struct core *copy_state(struct whole_controller *controller)
+struct core *whole_drill_copy_state(struct whole_controller *controller)
 {
     const struct core *core = whole_machine_of(controller)->core;
     struct core *copy = whole_alloc(controller->whole, core_size(&core->shape));
@@ -181,7 +180,7 @@ static void run_failure(struct drill *d)
 {
     enum { SLACK_S = 10 };
     struct whole *whole = d->whole;
-    struct core *copy = copy_state(whole_leader(whole));
+    struct core *copy = whole_drill_copy_state(whole_leader(whole));
     struct failure_scenario scenario = {.failures = {draw_failure(d)}, .count = 1};
     struct failure_outcome outcome;
     char text[LINE_SIZE];

@@ -3,11 +3,14 @@
  * timeout that reaches the kernel late is only safe because the holder corrects it at once. It
  * outlives its channel for as long as it has something to do. */
 #include "actions/node/holder_stage.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
+#include "tests/sim/whole_isolation.h"
 #include "tests/sim/whole_ports.h"
 
+#include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,17 +71,17 @@ struct kernel *whole_kernel_of(struct whole_node *node)
 
 /* ---- what the invariants need to know; lines are read here without the holder's help */
 
-static bool names(const char *line, char sign, int32_t vip)
+static bool names(const struct whole_holder *h, const char *line, char sign, int32_t vip)
 {
     char word[WORD_SIZE];
-    text_format(word, sizeof(word), "%c10.0.0.%d@", sign, vip + 1);
+    text_format(word, sizeof(word), "%c%s", sign, h->node->whole->words[vip]);
     return strstr(line, word) != NULL;
 }
 
-static bool wants(const char *line, int32_t vip)
+static bool wants(const struct whole_holder *h, const char *line, int32_t vip)
 {
-    return names(line, '~', vip) || names(line, '=', vip) || names(line, '^', vip) ||
-           names(line, '+', vip);
+    return names(h, line, '~', vip) || names(h, line, '=', vip) || names(h, line, '^', vip) ||
+           names(h, line, '+', vip);
 }
 
 /* VERB SEQ EPOCH BOOT ... Promises and repairs have the epoch of the newest line, and acquire
@@ -93,7 +96,7 @@ static void check_set(struct whole_holder *h, int32_t vip)
         epoch = strtoull(rest + 1 + strcspn(rest + 1, " "), &rest, 10);
         text_format(boot, sizeof(boot), "%.*s", (int)strcspn(rest + 1, " "), rest + 1);
     }
-    bool acquires = names(h->line, '^', vip) || names(h->line, '+', vip);
+    bool acquires = names(h, h->line, '^', vip) || names(h, h->line, '+', vip);
     whole_check_set(h->node, vip, epoch, h->had[vip], acquires, boot);
 }
 
@@ -114,7 +117,7 @@ static void show_address(struct whole_holder *h, int32_t vip)
     ends_us = ends_us < WHOLE_NEVER_US ? ends_us : WHOLE_NEVER_US;
     if (!kernel_answers(&node->kernel, vip + 1)) {
         if (address->is_there && address->ends_us > whole_node_uptime_us(node) &&
-            !wants(h->hold, vip))
+            !wants(h, h->hold, vip))
             whole_check_dropped(node, vip);
         if (address->is_there)
             whole_node_drop(node, vip, "by ephor-node");
@@ -159,9 +162,10 @@ static void note_answer(struct whole_holder *h)
     if (!is_same && !text_starts_with(h->answer, "held "))
         return;
     whole->totals->lines++;
+    whole_warden_note_answer(node, h->line);
     for (int32_t v = 0; v < whole->profile.vips; v++)
         if (!kernel_has(&node->kernel, v + 1) && !node->addresses[v].is_foreign &&
-            names(h->line, '-', v))
+            names(h, h->line, '-', v))
             node->gone_us[v] = whole->world->now_us;
 }
 
@@ -535,6 +539,15 @@ struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel 
     return h;
 }
 
+static const struct node_address *make_marker(struct whole *whole)
+{
+    struct lease_name name = lease_name_of(WHOLE_ROLE_ADDRESS, INTERFACE_NONE);
+    struct node_address *marker = whole_alloc(whole, sizeof(*marker));
+    inet_pton(AF_INET, name.address, marker->bytes);
+    text_copy(marker->device, sizeof(marker->device), name.interface);
+    return marker;
+}
+
 void whole_holder_boot(struct whole_node *node)
 {
     const struct whole_profile *profile = &node->whole->profile;
@@ -542,6 +555,7 @@ void whole_holder_boot(struct whole_node *node)
     node->has_program = sim_percent(&node->whole->world->random, profile->programs);
     node->kernel = (struct kernel){
         .addresses = whole_alloc(node->whole, (size_t)count * sizeof(struct kernel_address)),
+        .marker = profile->has_role_lease ? make_marker(node->whole) : NULL,
         .count = count,
         .is_v6 = profile->is_v6};
     node->locker = node->port = NULL;

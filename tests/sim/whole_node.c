@@ -113,6 +113,7 @@ void whole_node_crash(struct whole_node *node)
 {
     whole_trace(node->whole, "%s is off", node->name);
     node->is_down = true;
+    node->warden = (struct whole_warden){.is_armed = false};
     node->is_paused = node->is_hung = false;
     node->life++;
     memset(node->addresses, 0, sizeof(node->addresses));
@@ -495,7 +496,8 @@ static void tell_held(struct whole_node *node, struct channel *channel, uint64_t
                                    boot, (unsigned long long)node->epoch);
     for (int32_t v = 0; v < node->whole->profile.vips; v++)
         if (node->addresses[v].is_there)
-            used += (size_t)snprintf(line + used, sizeof(line) - used, " 10.0.0.%d@eth0", v + 1);
+            used +=
+                (size_t)snprintf(line + used, sizeof(line) - used, " %s", node->whole->words[v]);
     whole_channel_tell(channel, line);
 }
 

@@ -17,11 +17,13 @@
  * - votes: controllers stop, lose their disks or stay away, and lose their votes.
  * - forks: both controllers of a pair may go on alone, with a database.
  * - switching: services already run when Ephor arrives, and nodes start them when they boot.
+ * - detach, role_lease: the active machine is lost, and has no fence device.
  * - crowd, crowd_failover: many addresses. */
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_discovery.h"
 #include "tests/sim/whole_forks.h"
 #include "tests/sim/whole_health.h"
+#include "tests/sim/whole_isolation.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 #include "tests/sim/whole_switching.h"
@@ -103,6 +105,8 @@ void whole_scenario_choose(struct whole *whole)
         whole_votes_choose(whole);
     else if (scenario == WHOLE_SWITCHING)
         whole_switching_choose(whole);
+    else if (scenario == WHOLE_DETACH || scenario == WHOLE_ROLE_LEASE)
+        whole_isolation_choose(whole);
     else if (scenario == WHOLE_FORKS)
         whole_forks_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)

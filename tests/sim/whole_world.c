@@ -1,5 +1,7 @@
 /* The history of a seed: accidents for a while, then calm, in which every address has to come to
  * a node. */
+#include "orchestrator/base/lease_name.h"
+#include "orchestrator/base/text.h"
 #include "tests/raft/sim_suite.h"
 #include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
@@ -7,6 +9,7 @@
 #include "tests/sim/whole_discovery.h"
 #include "tests/sim/whole_forks.h"
 #include "tests/sim/whole_health.h"
+#include "tests/sim/whole_isolation.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 #include "tests/sim/whole_switching.h"
@@ -16,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WELL_WITHIN_S = 240, SLICE_US = 250000, STAYS_US = 3000000 };
+enum { WELL_WITHIN_S = 240, SLICE_US = 250000, STAYS_US = 3000000, STAYS_BRIEFLY_US = 1000000 };
 
 struct whole_node *whole_node_of(struct whole *whole, const char *name)
 {
@@ -25,8 +28,24 @@ struct whole_node *whole_node_of(struct whole *whole, const char *name)
 
 int32_t whole_vip_of(const struct whole *whole, const char *word)
 {
-    (void)whole;
+    if (text_starts_with(word, "127."))
+        return whole_role_vip(whole);
     return strncmp(word, "10.0.0.", 7) == 0 ? word[7] - '1' : -1;
+}
+
+int32_t whole_role_vip(const struct whole *whole)
+{
+    return whole->profile.has_role_lease ? whole->profile.vips - 1 : -1;
+}
+
+static void name_vips(struct whole *whole)
+{
+    struct lease_name marker = lease_name_of(WHOLE_ROLE_ADDRESS, INTERFACE_NONE);
+    for (int32_t v = 0; v < WHOLE_VIPS; v++)
+        if (v == whole_role_vip(whole))
+            text_format(whole->words[v], WHOLE_WORD, "%s@%s", marker.address, marker.interface);
+        else
+            text_format(whole->words[v], WHOLE_WORD, "10.0.0.%d@eth0", v + 1);
 }
 
 static struct whole *whole_in(struct sim_world *world, void *totals)
@@ -56,6 +75,7 @@ static void clear(struct whole *whole)
     whole->crowd = NULL;
     whole->health = NULL;
     whole->forks = NULL;
+    whole->isolation = NULL;
     memset(whole->controllers, 0, sizeof(whole->controllers));
     whole->is_responsive = whole->is_filtered = whole->is_port_closed = false;
     whole->link = (struct whole_link){.hides_cable = false};
@@ -149,7 +169,8 @@ void whole_get_well(struct whole *whole)
             well_us = 0;
         else if (well_us == 0)
             well_us = world->now_us;
-        else if (world->now_us - well_us >= STAYS_US)
+        else if (world->now_us - well_us >=
+                 (whole->isolation != NULL ? STAYS_BRIEFLY_US : STAYS_US))
             break;
         if (world->now_us >= until_us && well_us == 0) {
             whole_check_tell(whole);
@@ -197,6 +218,7 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
     whole_profile_draw(whole);
     sim_trace_profile(world);
     tell_profile(whole);
+    name_vips(whole);
     whole_policies_make(whole);
     found_nodes(whole);
     whole_database_begin(whole);
@@ -222,6 +244,8 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_forks_run(whole);
     else if (scenario == WHOLE_DISCOVERY)
         run_lies(whole, seconds);
+    else if (whole->isolation != NULL)
+        whole_isolation_run(whole);
     else if (whole->crowd != NULL)
         whole_crowd_run(whole);
     else if (scenario == WHOLE_SWITCHING ? whole_switching_run(whole)
@@ -290,6 +314,13 @@ static const struct sim_total forks_totals[] = {
     TOTAL(rejoins, true),   TOTAL(lost_writes, true), TOTAL(fences, true), TOTAL(live_ms, true)};
 static const struct sim_total switching_totals[] = {TOTAL(self_starts, true), TOTAL(moves, true),
                                                     TOTAL(live_ms, true)};
+static const struct sim_total detach_totals[] = {TOTAL(detached, true),    TOTAL(writes, true),
+                                                 TOTAL(promotions, true),  TOTAL(rejoins, true),
+                                                 TOTAL(predictions, true), TOTAL(live_ms, true)};
+static const struct sim_total role_totals[] = {
+    TOTAL(armed, true),   TOTAL(expired, true),     TOTAL(dismissed, true),
+    TOTAL(resets, false), TOTAL(detached, true),    TOTAL(promised, true),
+    TOTAL(moves, true),   TOTAL(predictions, true), TOTAL(live_ms, true)};
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
@@ -315,6 +346,8 @@ SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(votes, WHOLE_VOTES)
 SCENARIO(forks, WHOLE_FORKS)
 SCENARIO(switching, WHOLE_SWITCHING)
+SCENARIO(detach, WHOLE_DETACH)
+SCENARIO(role_lease, WHOLE_ROLE_LEASE)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
@@ -343,7 +376,10 @@ static const struct sim_suite health = {SUITE(health, health), .is_scripted = tr
                                         .next = &drills};
 static const struct sim_suite switching = {SUITE(switching, switching), .is_scripted = true,
                                            .next = &health};
-static const struct sim_suite gray = {SUITE(gray, gray), .next = &switching};
+static const struct sim_suite role = {SUITE(role_lease, role), .is_scripted = true,
+                                      .next = &switching};
+static const struct sim_suite detach = {SUITE(detach, detach), .is_scripted = true, .next = &role};
+static const struct sim_suite gray = {SUITE(gray, gray), .next = &detach};
 static const struct sim_suite databases = {SUITE(databases, databases), .next = &gray};
 static const struct sim_suite rolls = {SUITE(rolls, rolls), .next = &databases};
 const struct sim_suite sim_suite = {SUITE(general, general), .next = &rolls};
