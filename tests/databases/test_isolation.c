@@ -304,3 +304,16 @@ TEST(test_a_primary_that_is_back_with_more_data_keeps_its_role)
     confirm("standby 105", STANDBY, STANDBY);
     ck_assert_int_eq(web()->target, 0);
 }
+
+TEST(test_the_time_for_which_a_primary_was_off_does_not_outdate_its_position, .rows = 2)
+{
+    begin(0, PRIMARY, STANDBY, STANDBY);
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, 600000);
+    core_node(b.core, 0)->boot += (uint64_t)_i;
+    restore();
+    bench_reach(&b, "n1", true);
+    crash();
+    confirm("standby 50", STANDBY, STANDBY);
+    ck_assert_str_eq(promoted(), _i == 1 ? "n2" : "");
+}

@@ -54,6 +54,9 @@ static bool is_outdated(const struct core *core, const struct replication *r,
         failed_ms = m->since_ms;
     if (node->reach == REACH_DOWN && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
+    if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&
+        r->away_boot != node->boot)
+        failed_ms = r->away_ms; /* It has been a standby since its boot. */
     return r->seen_ms + r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS < failed_ms;
 }
 

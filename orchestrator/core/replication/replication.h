@@ -37,6 +37,8 @@ struct replication { /* of one service; ordered by service */
         int32_t primary;       /* the member that was active last, plus 1; 0: none ever was */
         struct position seen;  /* its last known position; it may have written more */
         int64_t seen_ms;       /* when it had that */
+        int64_t away_ms;       /* when its node first became unreachable after a reading */
+        uint64_t away_boot;    /* its boot at that time */
         bool is_undated;       /* `seen` may be from its previous time as the primary */
         bool is_outdated;      /* that was long before it failed */
         struct position floor; /* it was promoted there, or began to wait for more standbys */

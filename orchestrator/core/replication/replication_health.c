@@ -88,11 +88,22 @@ static bool shows_no_writes(const struct core *core, const struct replication *r
            (is_judged && count_confirming(core, r) < replication_count_required(r, own));
 }
 
+static void note_absence(const struct core *core, struct replication *r)
+{
+    int32_t active = core_service(core, r->service)->active;
+    if (active == NONE || !replication_replica(core, r, active)->boots_as_standby ||
+        core_node_of(core, active)->reach != REACH_DOWN || r->away_ms >= r->seen_ms)
+        return;
+    r->away_ms = core->at_ms;
+    r->away_boot = core_node_of(core, active)->boot;
+}
+
 int64_t replication_watch(struct core *core, int32_t service)
 {
     struct replication *r = replication_of(core, service);
     if (r == NULL || core->rules < RULES_DATA)
         return NEVER_MS;
+    note_absence(core, r);
     bool has_no_writes = shows_no_writes(core, r);
     if (!has_no_writes ||
         (is_first_rejoin_open(core, r) && !replication_takes_no_writes(core, service))) {

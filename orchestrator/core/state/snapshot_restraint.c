@@ -150,6 +150,8 @@ static void visit_detaching(struct visit *v, struct core *core, struct replicati
     const struct service *s = core_service(core, r->service);
     visit_u8(v, &r->detaching, DETACHING_DONE + 1);
     visit_time(v, &r->detach_again_ms);
+    visit_time(v, &r->away_ms);
+    visit_u64(v, &r->away_boot);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         visit_u8(v, &replication_replica(core, r, i)->link, LINK_DETACHED + 1);
         visit_bool(v, &replication_replica(core, r, i)->boots_as_standby);
