@@ -191,12 +191,12 @@ class Reader(Client):
 class Roles:
     """Watches which database servers are primaries."""
 
-    def __init__(self, machines, timeline):
+    def __init__(self, machines, timeline, detaches):
+        self.detaches = detaches
         self.machines = machines
         self.timeline = timeline
         self.sessions = {}
         self.roles = {}
-        self.standby_boot = {}  # the boot in which each machine was last seen as a standby
         self.double_promotions = []
         repeat(self.sample, 2 * PAUSE_S)
 
@@ -209,18 +209,19 @@ class Roles:
         self.sessions[machine] = session
         return role
 
+    def is_rival(self, machine):
+        """With detach, a primary that is cut off keeps running, but no standby confirms its writes."""
+        return self.role(machine) == "primary" and (machine.is_plugged or not self.detaches)
+
     def sample(self):
         for machine in self.machines:
             role = self.role(machine)
             if role == self.roles.get(machine):
                 continue
             self.timeline.add(f"PostgreSQL on {machine.name}: {role}")
-            # An old primary that boots is started by systemd, and has no standby that would confirm a write.
-            if role == "primary" and self.standby_boot.get(machine) == machine.boots:
+            if role == "primary":
                 self.double_promotions += [(machine, other) for other in self.machines
-                                           if other is not machine and self.role(other) == "primary"]
-            if role == "standby":
-                self.standby_boot[machine] = machine.boots
+                                           if other is not machine and self.is_rival(other)]
             self.roles[machine] = role
 
     def primaries(self):

@@ -17,6 +17,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 CONF = "/etc/ephor/ephor.conf"
 TRAITS = ("long-names", "sudo", "shell")
 PAIRS = ("pair", "fenced-pair")  # The tie-breaker is the gateway, or a power-off.
+# These replace the fence devices. The database stays synchronous, so that no row may be lost with either.
+METHODS = {"detach": 'detach = [ "/usr/local/sbin/ephor-postgres", "detach" ];',
+           "lease": 'fencing = "lease"; '
+                    'role_lease : { ports = [ 5432 ]; stop = [ "/usr/local/sbin/ephor-postgres", "halt" ]; };'}
 NGINX = """worker_processes 1;
 pid /run/nginx.pid;
 events { }
@@ -102,7 +106,7 @@ class Site:
                         self.web, ContainerClient("web", "web", self.web.address, self), self.writer]
         if self.is_pair:  # Commits hang without the only standby, which must not hide a loss of the address.
             self.clients.append(Reader("db", "db", self.writer.address, 5432, self))
-        self.roles = Roles(self.machines, timeline)
+        self.roles = Roles(self.machines, timeline, "detach" in traits)
 
     # ---------------------------------------------------------------- what exists before Ephor
 
@@ -168,18 +172,21 @@ class Site:
 
     def configuration(self):
         revision = self.revisions[-1]
-        nodes = [*(f'{m.name} : {{ use = [ "server" ]; address = "{m.address}"; fence = [ "pdu{n}" ];\n'
-                   f'  host_key = "{m.host_key()}"; }};'
+        methods = {name.upper(): text * (name in self.traits and not self.awaits_upgrade)
+                   for name, text in METHODS.items()}
+        has_fences = not any(methods.values())
+        nodes = [*(f'{m.name} : {{ use = [ "server" ]; address = "{m.address}";' +
+                   f' fence = [ "pdu{n}" ];' * has_fences + f'\n  host_key = "{m.host_key()}"; }};'
                    for n, m in enumerate(self.machines)),
                  *(f'{s.name} : {{ use = [ "switch" ]; address = "{s.address}"; }};' for s in self.switches),
                  *(f'{h.name} : {{ use = [ "host" ]; address = "{h.address}"; parents = [ "{h.switch.name}" ]; }};'
                    for h in self.hosts)]
         fences = [f'pdu{n} : {{ agent = "/usr/local/sbin/fence_pdu"; options = [ "ip={GATEWAY}:8000" ]; '
-                  f'secret = "/etc/ephor/pdu{n}.secret"; }};' for n in range(len(self.machines))]
+                  f'secret = "/etc/ephor/pdu{n}.secret"; }};' for n in range(len(self.machines)) if has_fences]
         more = (f'ssh{revision} : {{ type = "tcp"; port = 22; scope = "node"; apply = [ "role=server" ]; '
                 'failover = false; };')
         words = {"NODES": "\n".join(nodes), "FENCES": "\n".join(fences), "DISK_INTERVAL": str(20 + revision),
-                 "MORE_CHECKS": more if revision else "",
+                 "MORE_CHECKS": more if revision else "", **methods,
                  "SSH": 'ssh : { user = "admin"; sudo = true; };' if "sudo" in self.traits else "",
                  "MEMBERS": ", ".join(f'{{ node = "{m.name}"; priority = {100 - 10 * n}; }}'
                                       for n, m in enumerate(self.machines))}

@@ -45,12 +45,14 @@ class Device:
         self.address = f"{NETWORK}.{number}"
         self.switch = switch
         self.port = f"port{number}"
+        self.is_plugged = True
         self.upstream = switch and switch.name
         ip(None, f"netns add {name}")
         ip(self.upstream, f"link add {self.port} type veth peer name eth0 netns {name}",
            f"link set {self.port} master lan up")
 
     def plug(self, is_in):
+        self.is_plugged = is_in
         ip(self.upstream, f"link set {self.port} {'up' if is_in else 'down'}")
 
 

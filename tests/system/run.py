@@ -27,7 +27,7 @@ import nagios_cutover  # noqa: E402
 import postgres_unit  # noqa: E402
 import steps  # noqa: E402
 import tutorial  # noqa: E402
-from installation import PAIRS, TRAITS, Site, Timeline  # noqa: E402
+from installation import METHODS, PAIRS, TRAITS, Site, Timeline  # noqa: E402
 from invariants import Judge  # noqa: E402
 from lab import EXIT_SKIP, TOP, Failed, needs  # noqa: E402
 from machines import create_network  # noqa: E402
@@ -47,6 +47,8 @@ def plan_of(args):
     traits = [trait for trait in TRAITS if chance.random() < 0.5]
     if args.first % 2:
         traits.append(PAIRS[args.first // 2 % len(PAIRS)])
+    elif turn := args.first // 2 % 3:
+        traits.append("detach" if turn == 1 or "shell" in traits else "lease")  # The lease needs ephor-node.
     plan = steps.make_plan(chance, args.length)
     if not {"reboot", "reboot+"} & set(plan):
         plan.append("reboot")
@@ -77,6 +79,9 @@ def follow_plan(args, timeline, machines):
     if site.awaits_upgrade:
         steps.upgrade(operator)
         site.awaits_upgrade = False
+        for machine in site.machines:
+            machine.run("cp", "/usr/lib/ephor/databases/postgres", "/usr/local/sbin/ephor-postgres")
+            machine.run("/usr/local/sbin/ephor-postgres", "enroll")
         site.write_configuration(site.machines)
         operator.ctl("config", "apply", "--yes")
     for client in site.clients:
@@ -196,8 +201,8 @@ def parse(words):
     parser.add_argument("--hosts", type=int, default=20, help="monitored hosts (20, at most 160)")
     parser.add_argument("--steps", metavar="WORDS", help="this plan, such as 'cable+ reload repair:cable'; the steps "
                         f"are {', '.join(steps.STEPS)}")
-    parser.add_argument("--traits", metavar="WORDS", help=f"of the installation: {', '.join(TRAITS + PAIRS)}; "
-                        "a seed chooses them otherwise")
+    parser.add_argument("--traits", metavar="WORDS", help="of the installation: "
+                        f"{', '.join((*TRAITS, *PAIRS, *METHODS))}; a seed chooses them otherwise")
     parser.add_argument("--guide", choices=GUIDES, help="follow a tutorial or run the Ansible role instead of a plan")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")
