@@ -137,6 +137,12 @@ static void begin(struct search *search, struct system sys)
     if (search->plan->is_settled)
         liveness_calm(sys, search->plan, search->effects);
     act_do(sys, search->plan, (struct action){.act = ACT_LATER}, search->effects);
+    if (!search->plan->is_cut_off)
+        return;
+    act_do(sys, search->plan, (struct action){.act = ACT_POSITIONS}, search->effects);
+    sys.world->is_cut[0] = true;
+    act_reach(sys, 0, false, search->effects);
+    act_opinion(sys, 1, 0, STATE_CRITICAL, search->effects);
 }
 
 static void run(struct search *search)

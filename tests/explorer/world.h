@@ -64,10 +64,11 @@ struct plan {
     uint32_t accidents;  /* at most so many in one path; healing, orders and time are free */
     uint32_t states_max; /* fewer than others get, where the states are too many; 0: as many */
     bool is_settled;     /* begin where all is well, not from nothing */
-    bool is_unlimited;   /* no budgets: others explore them, and each time that counts is a state */
-    bool is_observed;    /* it is only told what would be done */
-    bool is_kept;        /* addresses stay until they are released */
-    uint32_t capacity;   /* of nodes, in services, of which there are two then; 0: any number */
+    bool is_cut_off;   /* and then lose the active node, so that the search reaches the promotion */
+    bool is_unlimited; /* no budgets: others explore them, and each time that counts is a state */
+    bool is_observed;  /* it is only told what would be done */
+    bool is_kept;      /* addresses stay until they are released */
+    uint32_t capacity; /* of nodes, in services, of which there are two then; 0: any number */
     uint32_t flaps_max, failed_nodes_max; /* 0: any number */
 };
 

@@ -15,4 +15,6 @@
 ./whole --servers 3 --scenario votes --seeds $((50 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 3 --scenario switching --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 3 --scenario sites --seeds 40 || exit 1
+./whole --servers 3 --scenario detach --seeds $((100 / ${SEEDS_DIVISOR:-1})) || exit 1
+./whole --servers 3 --scenario role_lease --seeds $((100 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16
