@@ -260,13 +260,15 @@ static void expect_replacement(struct whole_node *lost)
                  whole_alloc(whole, sizeof(struct effects)), &outcome);
     whole->totals->predictions++;
     lose(lost);
-    const struct whole_node *server = NULL;
-    for (int ms = 0; ms < REPLACED_MS && goes_on(whole) && (server == NULL || server == lost);
-         ms += STEP_MS) {
+    uint32_t life = lost->life; /* Its watchdog may bring it back. */
+    bool is_served = false;
+    for (int ms = 0; ms < REPLACED_MS && goes_on(whole) && !is_served; ms += STEP_MS) {
         run_for(whole, STEP_MS);
-        server = whole_is_served(whole, 0) ? whole_isolation_server(whole) : NULL;
+        const struct whole_node *server = whole_isolation_server(whole);
+        is_served =
+            server != NULL && (server != lost || lost->life != life) && whole_is_served(whole, 0);
     }
-    if (server == NULL || server == lost)
+    if (!is_served)
         sim_broken(whole->world, "ACTS-IF-POSSIBLE", "no node has replaced %s", lost->name);
     else if (outcome.result != OUTCOME_MOVED)
         sim_broken(whole->world, "PREDICTED", "s1 has moved, but the analysis said %s: %.120s",

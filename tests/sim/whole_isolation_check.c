@@ -2,6 +2,7 @@
 #include "tests/sim/whole_isolation.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/replication/replication.h"
 #include "tests/sim/whole_database.h"
 
 static bool accepts_writes(const struct whole_node *node)
@@ -44,6 +45,9 @@ static const char *find_trouble(const struct whole_node *node, const struct whol
     if (whole->database != NULL && node != active &&
         whole->database->copies[node->index].source != active)
         return "does not follow the primary";
+    if (whole->database != NULL &&
+        !replication_replica(core, replication_of(core, 0), node->index)->position.is_known)
+        return "has no position in the log";
     return NULL;
 }
 

@@ -72,8 +72,11 @@ static void check_stored(const struct whole_controller *c, const struct whole_no
     bool is_stored = false;
     for (size_t i = 0; i < all->n_repairs; i++) {
         const char *name = kind == 'v' ? all->repairs[i]->vip : all->repairs[i]->service;
-        is_stored |= name[0] == kind && strtol(name + 1, NULL, 10) == number + 1 &&
-                     strcmp(all->repairs[i]->node, node->name) == 0;
+        bool is_named =
+            kind == 'v' && c->whole->profile.has_role_lease && number == whole_role_vip(c->whole)
+                ? strcmp(name, "s1.role") == 0
+                : name[0] == kind && strtol(name + 1, NULL, 10) == number + 1;
+        is_stored |= is_named && strcmp(all->repairs[i]->node, node->name) == 0;
     }
     ephor__repairs__free_unpacked(all, NULL);
     if (!is_stored)
