@@ -164,8 +164,9 @@ status=$?
 umask 077
 now; remember "order.$key@end" "$uptime"
 n=0
-while kill -0 $reader 2>/dev/null && [ $n -lt 5 ]; do
-    sleep 0.1 2>/dev/null || sleep 1
+while kill -0 $reader 2>/dev/null && [ $n -lt 7 ]; do
+    case $n in 0) nap=0.002 ;; 1) nap=0.02 ;; *) nap=0.1 ;; esac # Clients may be waiting for the next command.
+    sleep $nap 2>/dev/null || sleep 1
     n=$((n + 1))
 done
 trouble=''
