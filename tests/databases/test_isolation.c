@@ -112,7 +112,7 @@ TEST(test_a_failed_detach_promotes_nobody_and_is_repeated)
     ck_assert_uint_ne(bench_order(&b, ORDER_DETACH, "n3"), 0);
 }
 
-TEST(test_detached_standbys_return_to_a_primary_that_stays_even_in_a_pause)
+TEST(test_detached_standbys_return_to_a_primary_that_stays_even_in_a_pause, .rows = 2)
 {
     begin_synchronous(1, PRIMARY);
     lose_primary();
@@ -120,7 +120,7 @@ TEST(test_detached_standbys_return_to_a_primary_that_stays_even_in_a_pause)
     bench_end(&b, ORDER_DETACH, "n3", RESULT_UNKNOWN);
     bench_ask(&b, VERB_PAUSE, "", "");
     bench_say(&b, 1, 0, STATE_OK);
-    bench_reach(&b, "n1", true);
+    bench_reach(&b, "n1", _i == 0);
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n2"), 0);
     ck_assert_uint_ne(bench_order(&b, ORDER_REJOIN, "n3"), 0);
 }

@@ -206,16 +206,21 @@ static void note_failure(struct core *core, const struct service *s, const char 
     core_change_member(core, core_member(core, s->target))->avoid_until_ms = core->at_ms + AVOID_MS;
 }
 
+static void drop_target(struct core *core, int32_t service, struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    move_look_around(core, s->target);
+    s->target = NONE;
+    stop_done(core, service, effects);
+}
+
 /* It was not started there, so there is nothing to stop: the node may lack for that what it lacked
  * for a start, and is not to be switched off because of it. */
 static void give_up_unstarted(struct core *core, int32_t service, const char *why,
                               struct effects *effects)
 {
-    struct service *s = core_service(core, service);
-    note_failure(core, s, why, effects);
-    move_look_around(core, s->target);
-    s->target = NONE;
-    stop_done(core, service, effects);
+    note_failure(core, core_service(core, service), why, effects);
+    drop_target(core, service, effects);
 }
 
 /* A service that was to be started there may run there: it is stopped first, as if it were moved
@@ -359,9 +364,7 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
     if (rival == RIVAL_PASSING)
         return false;
     if (rival == RIVAL_LASTING) { /* Rule 48 then says what is in the way. */
-        move_look_around(core, s->target);
-        s->target = NONE;
-        stop_done(core, service, effects);
+        drop_target(core, service, effects);
         return true;
     }
     if (s->target == NONE)
@@ -411,7 +414,7 @@ static bool advance_arming(struct core *core, int32_t service, struct effects *e
     const struct service *s = core_service(core, service);
     if (core_node_of(core, s->target)->reach == REACH_DOWN ||
         core_node_of(core, s->target)->fence == FENCE_DONE)
-        give_up_unstarted(core, service, "its node is unreachable", effects);
+        drop_target(core, service, effects);
     else if (!role_lease_is_settled(core, s) && core->at_ms < s->deadline_ms)
         return false;
     else if (role_lease_has_expired(core, s->target))

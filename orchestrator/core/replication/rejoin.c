@@ -13,14 +13,18 @@ static bool is_reachable(const struct node *node)
     return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE;
 }
 
-/* A rejoin may discard data, so the new primary must have been promoted. */
-static bool has_primary(const struct core *core, const struct service *s)
+/* A rejoin may discard data, so the new primary must have been promoted. After an abandoned detach
+ * its commits hang, so it need not be reachable over SSH. */
+static bool has_primary(const struct core *core, const struct service *s,
+                        const struct replica *replica)
 {
     bool is_promoted =
         s->phase == PHASE_STEADY || s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
     return is_promoted && s->active != NONE && !s->is_observed &&
            core_member(core, s->active)->verdict != STATE_CRITICAL &&
-           is_reachable(core_node_of(core, s->active));
+           (is_reachable(core_node_of(core, s->active)) ||
+            (replica->link >= LINK_UNKNOWN &&
+             core_member(core, s->active)->verdict <= STATE_WARNING));
 }
 
 /* The first try belongs to the move, also if that was a drain or was requested during a pause:
@@ -56,7 +60,7 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     if (r == NULL || r->rejoin_timeout_ms == 0 || member == s->active)
         return false;
     struct replica *replica = replication_replica(core, r, member);
-    if (replica->rejoin_ms == 0 || !has_primary(core, s) || !is_allowed(core, r, member))
+    if (replica->rejoin_ms == 0 || !has_primary(core, s, replica) || !is_allowed(core, r, member))
         return false;
     /* The next reading shows whether the new primary has applied what it had received. */
     int64_t read_ms = s->since_ms + r->interval_ms + r->position_timeout_ms;
