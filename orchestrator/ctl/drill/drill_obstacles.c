@@ -100,8 +100,10 @@ static void look_at_target(struct obstacles *o)
 static void look_at_setup(struct obstacles *o, const char *node)
 {
     const json_t *member = json_find(json_object_get(o->service, "members"), "node", node);
-    if (json_text(member, "warning")[0] != '\0')
-        add(o, "on %s, %s", node, json_text(member, "warning"));
+    const char *warning = json_text(member, "warning");
+    /* An outdated database script still does all that it did before the upgrade. */
+    if (warning[0] != '\0' && strstr(warning, "--update-scripts") == NULL)
+        add(o, "on %s, %s", node, warning);
 }
 
 /* More work for a node does not help what is in trouble there. */
