@@ -186,7 +186,7 @@ class Trial:
         self.await_rows(50)
         self.totals["failed writes"] = count_failures() - before
 
-    def measure(self, what, event, has_leader=False):
+    def measure(self, what, event, has_leader=False, is_last=False):
         """Returns the outage in seconds and the number of lost rows."""
         old = wait_until_whole(self.machines)
         self.machines.lead_from(old if has_leader else old % len(NODES) + 1)
@@ -195,7 +195,9 @@ class Trial:
         begin, clock = uptime(), time.time()
         event(old)
         self.await_rows()
-        new = wait_until_whole(self.machines)
+        # Patroni 3.0.2 did not rejoin a machine that had booted without etcd.
+        new = (max(self.clients.sent_since(begin, self.machines.route), key=lambda ack: ack.at).member
+               if is_last else wait_until_whole(self.machines))
         self.await_rows()
         acks = self.clients.sent_since(begin - 1)
         rows = wait_for("the rows are read", lambda: self.server.rows_on(new))
@@ -218,7 +220,7 @@ class Trial:
             self.totals["rows lost"] += lost
         if not summary.BRIEF:
             # Patroni without a watchdog loses rows here for as long as the test lasts, so it is not charged with them.
-            _, lost = self.measure("node program killed", self.partition_without_node_program)
+            _, lost = self.measure("node program killed", self.partition_without_node_program, is_last=True)
             self.totals["rows lost"] += lost * self.server.synchronous
         return self.figures | {what: [total] for what, total in self.totals.items()}
 
