@@ -317,3 +317,44 @@ TEST(test_the_time_for_which_a_primary_was_off_does_not_outdate_its_position, .r
     confirm("standby 50", STANDBY, STANDBY);
     ck_assert_str_eq(promoted(), _i == 1 ? "n2" : "");
 }
+
+TEST(test_a_pause_suspends_the_lease)
+{
+    begin_leased(0, PRIMARY, RESULT_DONE);
+    bench_ask(&b, VERB_PAUSE, "", "");
+    ck_assert(core_vip(b.core, 0)->role.dismisses);
+    bench_done(&b, ORDER_RELEASE, "n1");
+    ck_assert_uint_eq(bench_orders(&b).count, 0);
+    ck_assert_ptr_nonnull(role_lease_find_flaw(b.core, 0));
+    bench_ask(&b, VERB_RESUME, "", "");
+    bench_done(&b, ORDER_HOLD, "n1");
+    bench_done(&b, ORDER_ARM, "n1");
+}
+
+TEST(test_a_gap_that_the_role_outlasts_moves_nothing)
+{
+    begin_leased(0, PRIMARY, RESULT_DONE);
+    draft.guarded_lease_ms = 4000;
+    draft.vip[draft.vips++] = (struct draft_vip){"front", "10.0.0.1", "eth0", 0};
+    ck_assert(bench_adopt(&b, &draft));
+    lose_primary();
+    bench_wait(&b, 2999);
+    ck_assert_int_eq(web()->phase, PHASE_STEADY);
+    bench_wait(&b, 1);
+    ck_assert_int_eq(web()->phase, PHASE_ISOLATING);
+}
+
+TEST(test_writes_that_were_given_up_do_not_block_the_choice_after_a_failed_promotion)
+{
+    begin(2, "primary a:100", "standby a:100", "standby a:100");
+    draft.adjust = with_detach;
+    ck_assert(bench_adopt(&b, &draft));
+    lose_primary();
+    bench_done(&b, ORDER_DETACH, "n2");
+    bench_end(&b, ORDER_DETACH, "n3", RESULT_FAILED);
+    confirm("", "standby a:100", "standby a:100");
+    bench_end(&b, ORDER_PROMOTE, "n2", RESULT_FAILED);
+    bench_done(&b, ORDER_DEMOTE, "n2");
+    confirm("standby a:100 b:102", "standby a:100", "standby a:101");
+    ck_assert_str_eq(promoted(), "n3");
+}

@@ -88,3 +88,9 @@ enum isolation isolation_review(struct core *core, int32_t service, struct effec
     give_up_plan(replication_of(core, service));
     return ISOLATION_DONE;
 }
+
+void isolation_forget(struct core *core, struct service *s)
+{
+    if (core_service_more(core, s)->is_isolated)
+        core_change_service(core, s)->is_isolated = false;
+}

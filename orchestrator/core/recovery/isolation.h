@@ -21,4 +21,7 @@ bool isolation_is_possible(const struct core *core, int32_t member, struct decis
 void isolation_begin(struct core *core, int32_t service, const char *why, struct effects *effects);
 enum isolation isolation_review(struct core *core, int32_t service, struct effects *effects);
 
+/* The move leaves another member from now on. */
+void isolation_forget(struct core *core, struct service *s);
+
 #endif

@@ -36,12 +36,6 @@
 
 #include <string.h>
 
-static void forget_isolation(struct core *core, struct service *s)
-{
-    if (core_service_more(core, s)->is_isolated)
-        core_change_service(core, s)->is_isolated = false;
-}
-
 static void phase_set(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
 {
     if (phase == PHASE_STEADY)
@@ -172,7 +166,7 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
         s->is_stop_failed = false;
     site_note_move(core, s, cause);
     s->from = s->active;
-    forget_isolation(core, s);
+    isolation_forget(core, s);
     s->target = target;
     s->cause = (uint8_t)cause;
     s->order = core->index;
@@ -235,7 +229,7 @@ void move_give_up(struct core *core, int32_t service, const char *why, struct ef
     note_failure(core, s, why, effects);
     move_set_active(core, s, s->target);
     s->from = s->active;
-    forget_isolation(core, s);
+    isolation_forget(core, s);
     s->target = NONE;
     s->is_stop_failed = false;
     begin_stop(core, service, effects);
@@ -341,7 +335,7 @@ static bool advance_isolating(struct core *core, int32_t service, struct effects
     const struct node *node = core_node_of(core, s->from);
     enum isolation isolation =
         node->fence == FENCE_DONE ? ISOLATION_DONE : isolation_review(core, service, effects);
-    if (node->reach == REACH_UP && node->reach_since_ms > s->since_ms)
+    if (node->reach == REACH_UP && node->reach_since_ms >= s->since_ms)
         begin_stop(core, service, effects);
     else if (isolation == ISOLATION_DONE)
         stop_assumed(core, service, effects);

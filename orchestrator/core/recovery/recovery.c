@@ -30,6 +30,7 @@
 #include "orchestrator/core/rules/held_restarts.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
@@ -212,7 +213,14 @@ static bool advance_role(struct core *core, int32_t service, struct effects *eff
         return false;
     bool is_automatic =
         decide_is_allowed(core, service, NULL, &(struct decision){.wake_ms = NEVER_MS});
-    return role_lease_advance(core, s, is_automatic, effects);
+    bool is_paused =
+        core->is_paused || pause_of(core, service) != NULL ||
+        (s->active != NONE && pause_on(core, core_member(core, s->active)->node, service) != NULL);
+    return role_lease_advance(core, s,
+                              is_paused      ? ROLE_PAUSED
+                              : is_automatic ? ROLE_WANTED
+                                             : ROLE_KEPT,
+                              effects);
 }
 
 /* Every member of a service, and it itself, as far as it goes. True if one did: what was decided

@@ -160,7 +160,15 @@ static bool advance_held(struct core *core, struct vip *vip, struct effects *eff
     return true;
 }
 
-bool role_lease_advance(struct core *core, const struct service *s, bool is_automatic,
+/* A role that may have expired is kept, because the recovery after the pause depends on it. */
+static bool can_rest(const struct core *core, const struct service *s, const struct vip *vip)
+{
+    return s->phase == PHASE_STEADY && vip->phase == VIP_HELD && !vip->role.is_open &&
+           vip->role.order >= vip->order && vip->role.arming != ARMING_EXPIRED &&
+           core_node(core, vip->holder)->reach == REACH_UP;
+}
+
+bool role_lease_advance(struct core *core, const struct service *s, enum role_duty duty,
                         struct effects *effects)
 {
     struct vip *vip = role_lease_of(core, s);
@@ -171,7 +179,8 @@ bool role_lease_advance(struct core *core, const struct service *s, bool is_auto
         vip->role.arming = ARMING_NONE;
     if (vip->phase == VIP_RELEASING)
         return false;
-    if (vip->phase != VIP_FREE && vip->holder != node) {
+    if (vip->phase != VIP_FREE &&
+        (vip->holder != node || (duty == ROLE_PAUSED && can_rest(core, s, vip)))) {
         release(core, s, vip, effects);
         return true;
     }
@@ -183,7 +192,7 @@ bool role_lease_advance(struct core *core, const struct service *s, bool is_auto
     if (vip->phase != VIP_FREE)
         return advance_held(core, vip, effects);
     if (node == NONE || core_node(core, node)->reach != REACH_UP ||
-        (s->phase == PHASE_STEADY && !is_automatic) || !vip_address_is_free(core, vip))
+        (s->phase == PHASE_STEADY && duty != ROLE_WANTED) || !vip_address_is_free(core, vip))
         return false;
     forget_arming(vip);
     vip_grant(core, vip, node, effects);
@@ -228,13 +237,24 @@ const char *role_lease_find_flaw(const struct core *core, int32_t member)
     if (vip != NULL && vip->denied_ms != 0)
         return _("the node refuses the lease of the role: see the journal for the reason");
     if (vip == NULL || !is_armed_for(core, vip, member))
-        return _("the node has not confirmed the lease of the role");
+        return _("the node has not confirmed the lease of the role, or a pause has suspended it");
     if (vip_is_strict(core, vip))
         return _("former members may still extend the lease of the role");
     if (r != NULL && !replication_replica(core, r, member)->boots_as_standby)
         return _(
             "its position lacks boots=standby: update the database script, and run its verify");
     return NULL;
+}
+
+/* With an address, whose lease is shorter, the loss of a node is noticed within a second. */
+int64_t role_lease_patience_end_ms(const struct core *core, const struct service *s)
+{
+    enum { NOTICED_MS = 1000 };
+    const struct node *node = core_node_of(core, s->active);
+    if (s->vips == NONE || node->reach != REACH_DOWN || node->fence == FENCE_DONE ||
+        role_lease_find_flaw(core, s->active) != NULL)
+        return 0;
+    return node->reach_since_ms + role_lease_of(core, s)->guarded_lease_ms - NOTICED_MS;
 }
 
 bool role_lease_is_over(const struct core *core, const struct service *s)

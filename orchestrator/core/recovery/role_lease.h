@@ -14,6 +14,9 @@ enum {
     ROLE_AGAIN_MS = 10000,
 };
 
+/* What may happen to the lease of a steady service? In a pause, no node is to stop it. */
+enum role_duty { ROLE_PAUSED, ROLE_KEPT, ROLE_WANTED };
+
 /* Returns NULL if the role of this service is not leased. */
 static inline struct vip *role_lease_of(const struct core *core, const struct service *s)
 {
@@ -22,7 +25,7 @@ static inline struct vip *role_lease_of(const struct core *core, const struct se
 }
 
 /* Brings the lease one step closer to where the service is. Returns whether anything changed. */
-bool role_lease_advance(struct core *core, const struct service *s, bool is_automatic,
+bool role_lease_advance(struct core *core, const struct service *s, enum role_duty duty,
                         struct effects *effects);
 int64_t role_lease_next_ms(const struct core *core, const struct service *s);
 
@@ -37,6 +40,10 @@ bool role_lease_is_settled(const struct core *core, const struct service *s);
 
 /* Returns why the end of the lease would not end the role of this member, or NULL. */
 const char *role_lease_find_flaw(const struct core *core, int32_t member);
+
+/* Until then, an unreachable active member may return with its role intact. Returns 0 if nothing is
+ * gained by waiting. */
+int64_t role_lease_patience_end_ms(const struct core *core, const struct service *s);
 
 /* Is the lease over, and has the node had its time to stop the service? */
 bool role_lease_is_over(const struct core *core, const struct service *s);

@@ -49,6 +49,14 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 
 /* ---------------------------------------------------------------- what there is to lose */
 
+/* A member whose promotion has failed was chosen with all acknowledged writes, and has not lost any
+ * since. What others have beyond that came from isolated primaries. */
+static bool is_unused_choice(const struct judge *j)
+{
+    return j->has_final && !j->r->has_led && detach_of(j->core, j->r->service) != NULL &&
+           core_node_of(j->core, j->primary)->reach_since_ms < j->r->promoted_ms;
+}
+
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
  * no evidence of that. Writes that the last promotion gave up look like a continuation of `seen`
  * until that includes a write of the new primary, so its final position has to agree as well:
@@ -63,6 +71,8 @@ static bool is_witness(const struct judge *j, int32_t member)
                         core_member(j->core, member)->step == STEP_REJOINING);
     if (j->core->rules >= RULES_DATA && (j->r->synchronous > 0 || must_rejoin) && j->has_final &&
         position_has_diverged(&p, position_of(j, j->primary)))
+        return false;
+    if (must_rejoin && is_unused_choice(j) && position_missing(position_of(j, j->primary), &p) > 0)
         return false;
     return p.is_known && !position_has_diverged(&p, &j->r->seen) &&
            (!j->r->seen.is_known || position_missing(&p, &j->r->seen) != POSITION_UNKNOWN);

@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
@@ -56,6 +57,13 @@ bool decide_can_leave(const struct core *core, int32_t service, struct rule_trac
                   isolation_find_flaw(core, s->active));
     if (what != NULL)
         return fence_frees(core, i, s, what, trace, d);
+    if (core->at_ms < role_lease_patience_end_ms(core, s)) {
+        rule_wake(d, role_lease_patience_end_ms(core, s));
+        rule_decide(d, trace, RULE_ROLE_LEASE,
+                    "%s is unreachable, and its leases have not expired yet",
+                    core_node(core, i)->name);
+        return false;
+    }
     if (foreign_address_settles(core, service, RULE_STOP_FAILED, trace, d))
         return false;
     if (instances_is_pinned(core, s)) {
