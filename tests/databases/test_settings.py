@@ -8,7 +8,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import Daemon, claim, free_port, run_cases, wait_for_text  # noqa: E402
 
 RUN = 'run = "active"; start = [ "/bin/true" ]; stop = [ "/bin/true" ];'
-LEASE = 'fencing = "lease"; role_lease : { ports = [ 5432 ]; };'
+PORT = free_port()
+LEASE = f'fencing = "lease"; role_lease : {{ ports = [ {PORT} ]; }};'
 REJOIN = 'rejoin = [ "/bin/true" ];'
 DETACH = 'detach = [ "/bin/true" ];'
 SSH_PORT = free_port()
@@ -27,7 +28,7 @@ def configure(daemon, *services):
         ssh : {{ port = {SSH_PORT}; key = "{daemon.write("key", "none")}";
                  known_hosts = "{daemon.write("known_hosts", "")}"; }};
         nodes : {{ {nodes} }};
-        checks : {{ tcp : {{ type = "tcp"; port = {SSH_PORT}; }}; }};
+        checks : {{ tcp : {{ type = "tcp"; port = {PORT}; }}; }};
         services : {{ {groups} }};""")
 
 
@@ -51,6 +52,12 @@ def test_status_names_the_weak_point(daemon):
     daemon.start()
     wait_for_text('Weak point: s0 would wait for a person .* set fencing = "lease"',
                   lambda: daemon.ctl("status", "-o", "wide", status=None))
+
+
+def test_a_port_that_no_check_uses_is_questioned(daemon):
+    for port in (PORT, 1):
+        said = daemon.ctl("config", "check", configure(daemon, RUN + LEASE.replace(str(PORT), str(port))))
+        claim((f"lacks port {PORT}" in said) == (port != PORT), said)
 
 
 def test_settings_that_cannot_work_are_refused(daemon):

@@ -523,7 +523,7 @@ void conf_build_policy(struct conf_issues *issues, struct conf *conf)
     conf_build_recovery(conf, policy);
     conf_build_sites(conf, policy);
     conf_build_replications(conf, policy);
-    conf_build_role_leases(conf, policy);
+    conf_build_role_leases(conf, issues, policy);
     conf_build_receivers(conf, policy);
     conf_build_public(conf, policy);
     conf->policy = policy;

@@ -186,7 +186,29 @@ static Ephor__RoleLease *build_role(struct conf *conf, const struct conf_value *
     return role;
 }
 
-void conf_build_role_leases(struct conf *conf, Ephor__Policy *policy)
+/* A mistyped port would show only in a partition. */
+static void compare_with_checks(struct conf_issues *issues, struct conf_value *ports,
+                                const Ephor__Policy *policy, const Ephor__Vip *vip)
+{
+    uint32_t checked = 0;
+    for (size_t i = 0; i < policy->n_checks && vip->role->n_ports > 0; i++) {
+        const Ephor__Check *check = policy->checks[i];
+        if (check->scope != EPHOR__SCOPE__MEMBER || check->port == 0 ||
+            policy->members[check->target]->service != vip->service)
+            continue;
+        checked = check->port;
+        for (size_t k = 0; k < vip->role->n_ports; k++)
+            if (vip->role->ports[k] == checked)
+                return;
+    }
+    if (checked != 0)
+        conf_warn(issues, ports,
+                  "lacks port %u, which the service's checks use; add it, or its clients are not "
+                  "kept away when the lease ends",
+                  checked);
+}
+
+void conf_build_role_leases(struct conf *conf, struct conf_issues *issues, Ephor__Policy *policy)
 {
     CONF_EACH_GROUP(service, conf_doc_map(&conf->doc, "services"))
     {
@@ -206,6 +228,7 @@ void conf_build_role_leases(struct conf *conf, Ephor__Policy *policy)
         for (size_t i = 0; i < policy->n_vips; i++)
             vip->no_promises |=
                 policy->vips[i]->service == vip->service && policy->vips[i]->no_promises;
+        compare_with_checks(issues, conf_value_child(group, "ports"), policy, vip);
         policy->vips[policy->n_vips++] = vip;
     }
 }

@@ -7,6 +7,6 @@
 void conf_rules_role_leases(struct conf_issues *issues, struct conf_doc *doc);
 
 /* The policy must have its services, and room for one more VIP for each. */
-void conf_build_role_leases(struct conf *conf, Ephor__Policy *policy);
+void conf_build_role_leases(struct conf *conf, struct conf_issues *issues, Ephor__Policy *policy);
 
 #endif
