@@ -1,4 +1,4 @@
-/* The files of role leases; roles.h describes them. */
+/* The files of role leases, which roles.h describes, and the warden's log. */
 #include "actions/node/roles.h"
 
 #include "actions/node/holder_stage.h"
@@ -108,4 +108,17 @@ void role_write_lease(DIR *folder, const char *marker, const struct role_lease *
     text_format(line, sizeof(line), "%" PRId64 " %" PRId64 " %" PRId64, lease->run, lease->until_ms,
                 lease->dismissed_run);
     memory_write_line(dirfd(folder), role_path_of(marker, ROLE_FILE_LEASE).text, line);
+}
+
+/* Under systemd this socket leads to the journal. A journal that hangs must not delay a stop. */
+void warden_log(const char *fmt, ...)
+{
+    char line[LINE_SIZE];
+    va_list ap;
+    va_start(ap, fmt);
+    text_vformat_words(line, sizeof(line), fmt, ap);
+    va_end(ap);
+    size_t size = strlen(line);
+    line[size] = '\n';
+    send(STDERR_FILENO, line, size + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

@@ -75,6 +75,7 @@ bool role_read_settings(DIR *folder, struct node_role *role);
 bool role_read_lease(DIR *folder, const char *marker, struct role_lease *lease);
 void role_write_lease(DIR *folder, const char *marker, const struct role_lease *lease);
 int role_try_lock(DIR *folder); /* Returns the descriptor that holds it, or -1. */
+void warden_log(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* ---- role_leases.c: the part of the lease session. */
 /* This needs the lock. Leases are only extended, unless the session is about to answer a "hold". */
@@ -105,6 +106,5 @@ void watchdog_follow(struct watchdog *watchdog, struct node_roles *roles, char p
 
 /* ---- warden.c. Its working directory is the folder. */
 int warden_run(struct system *system);
-void warden_log(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

@@ -35,19 +35,6 @@ struct warden {
                               */
 };
 
-/* Under systemd this socket leads to the journal. A journal that hangs must not delay a stop. */
-void warden_log(const char *fmt, ...)
-{
-    char line[LINE_SIZE];
-    va_list ap;
-    va_start(ap, fmt);
-    text_vformat_words(line, sizeof(line), fmt, ap);
-    va_end(ap);
-    size_t size = strlen(line);
-    line[size] = '\n';
-    send(STDERR_FILENO, line, size + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-}
-
 /* ---------------------------------------------------------------- the life of a role */
 
 static struct node_role *find_role(struct warden *warden, const char *service)

@@ -9,11 +9,6 @@ bool lease_is_marker(const char *interface)
     return strcmp(interface, INTERFACE_NONE) == 0;
 }
 
-bool lease_is_role(const char *address)
-{
-    return text_starts_with(address, ROLE_PREFIX);
-}
-
 bool lease_is_watchdog(const char *path)
 {
     int64_t number;

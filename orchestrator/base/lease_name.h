@@ -8,6 +8,8 @@
 #ifndef BASE_LEASE_NAME_H
 #define BASE_LEASE_NAME_H
 
+#include "orchestrator/base/text.h"
+
 #include <stdbool.h>
 
 #define INTERFACE_NONE "none"
@@ -18,8 +20,12 @@ struct lease_name {
     char interface[16];
 };
 
+static inline bool lease_is_role(const char *address)
+{
+    return text_starts_with(address, ROLE_PREFIX);
+}
+
 bool lease_is_marker(const char *interface);
-bool lease_is_role(const char *address);
 bool lease_is_watchdog(const char *path);
 struct lease_name lease_name_of(const char *address, const char *interface);
 
