@@ -330,10 +330,11 @@ static void find_vips(struct view *view)
         struct object about = OBJECT_NONE;
         char nodes[LINE_SIZE];
         about.vip = i;
+        if (vip->is_retired && node == NULL)
+            continue;
         if (vip->is_retired)
             view_add_note(view, STATE_WARNING, vip->name,
-                          "%s was removed from the policy but is still on %s", vip->address,
-                          node == NULL ? _("its old node") : node);
+                          "%s was removed from the policy but is still on %s", vip->address, node);
         else if ((vip->phase != VIP_HELD || vip_is_unpublished(vip)) && !view->loss.is_lost &&
                  vip->role_grace_ms == 0 && !site_vip_is_unused(view->core, vip) &&
                  !core_service(view->core, vip->service)->is_observed)
