@@ -358,3 +358,24 @@ TEST(test_writes_that_were_given_up_do_not_block_the_choice_after_a_failed_promo
     confirm("standby a:100 b:102", "standby a:100", "standby a:101");
     ck_assert_str_eq(promoted(), "n3");
 }
+
+TEST(test_a_removed_role_that_expires_is_ended_by_a_stop)
+{
+    begin_leased(0, PRIMARY, RESULT_DONE);
+    draft.adjust = replicate;
+    draft.vips = 0;
+    ck_assert(bench_adopt(&b, &draft));
+    bench_end(&b, ORDER_RELEASE, "n1", RESULT_ENDED);
+    ck_assert_int_ne(core_member_more(b.core, core_member(b.core, 0))->unconfirmed_stop_ms, 0);
+}
+
+TEST(test_a_leader_that_has_never_read_the_primary_does_not_know_the_loss)
+{
+    begin_leased(0, PRIMARY, RESULT_DONE);
+    bench_leader(&b, 1);
+    bench_reach(&b, "n2", true);
+    bench_reach(&b, "n3", true);
+    report("", STANDBY, STANDBY);
+    lose_primary();
+    ck_assert_why("lacks an unknown amount");
+}

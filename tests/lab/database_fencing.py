@@ -141,6 +141,15 @@ def a_late_rejoin_does_not_trust_a_former_primary_that_still_runs(m):
     m.wait_for_rows(3, 1)
 
 
+def demote_does_not_wait_for_a_server_that_hangs(m):
+    m.set(1, "patience=3600")
+    m.lab.lab("on", 1, "sh", "-c", 'kill -STOP "$@"', "sh", *list_processes(m.server, 1), check=False)
+    m.run(1, "demote")
+    m.set(1, "")
+    m.wait_for_position(1, "standby unit")
+    m.run(1, "promote")
+
+
 def halt_ends_a_server_that_hangs(m):
     for n in (2, 3):
         m.run(n, "detach")
@@ -157,6 +166,7 @@ def halt_ends_a_server_that_hangs(m):
 
 POSTGRES_CASES = (a_primary_boots_as_a_standby_until_it_is_unenrolled, a_crash_during_the_promotion_boots_no_primary,
                   detached_standbys_confirm_nothing_and_keep_their_wal, halt_ends_a_server_that_hangs,
+                  demote_does_not_wait_for_a_server_that_hangs,
                   a_pause_or_delay_ends_only_if_commits_need_the_standby,
                   a_late_rejoin_does_not_trust_a_former_primary_that_still_runs)
 

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/target_node.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
@@ -495,7 +496,8 @@ static void release_outcome(struct core *core, struct vip *vip, const struct fac
 {
     enum order_result result = f->outcome.result;
     bool is_over = result == RESULT_ENDED && !vip_is_strict(core, vip);
-    if ((result == RESULT_DONE || is_over) && vip->role_grace_ms != 0)
+    if ((result == RESULT_DONE || is_over) &&
+        (vip->role_grace_ms != 0 || lease_is_role(vip->address)))
         role_lease_note_release(core, vip, is_over);
     if (result == RESULT_DONE || is_over)
         vip_freed(core, vip, is_over ? "had it until its lease expired" : "released it", effects);

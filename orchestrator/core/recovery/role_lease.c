@@ -1,18 +1,27 @@
 #include "orchestrator/core/recovery/role_lease.h"
 
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/dependencies.h"
 
 #include <string.h>
 
+/* A role that has left the policy knows its service only by the start of its name. */
 static struct member *member_of(const struct core *core, const struct vip *vip)
 {
-    int32_t member = dependency_member_on(core, vip->service, vip->holder);
-    return member == NONE ? NULL : core_member(core, member);
+    for (int32_t i = core_node(core, vip->holder)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        struct member *m = core_member(core, i);
+        if (vip->is_retired ? strncmp(service_name(core_service(core, m->service)),
+                                      vip->address + strlen(ROLE_PREFIX),
+                                      ADDRESS_SIZE - sizeof(ROLE_PREFIX)) == 0
+                            : m->service == vip->service)
+            return m;
+    }
+    return NULL;
 }
 
 static int32_t find_place(const struct core *core, const struct service *s)
@@ -114,7 +123,7 @@ bool role_lease_note_arming(struct core *core, const struct service *s, const st
 
 /* ---------------------------------------------------------------- the lease */
 
-/* The node is to stop the service only where that may still be active. */
+/* The node is to stop the service only where that may still be active, but is not meant to be. */
 static void release(struct core *core, const struct service *s, struct vip *vip,
                     struct effects *effects)
 {
@@ -123,7 +132,7 @@ static void release(struct core *core, const struct service *s, struct vip *vip,
                          (m != NULL && core_member_more(core, m)->unconfirmed_stop_ms != 0);
     if (s->phase != PHASE_ISOLATING || has_node_changed(core, vip))
         forget_arming(vip);
-    vip->role.dismisses = s->is_observed || !may_be_active;
+    vip->role.dismisses = s->is_observed || !may_be_active || vip->holder == find_place(core, s);
     vip->role.is_open = false;
     vip->role.due_ms = 0;
     vip_release(core, vip, effects);
