@@ -181,6 +181,9 @@ class UnfencedRounds(Rounds):
 
     def play(self, acts, has_fault):
         self.wait_until_whole()
+        # A session on a lagging standby may have begun with the synchronous_commit of an earlier round.
+        with self.clients_paused():
+            pass
         begun = self.begin_acts(acts)
         fault, (victim,) = acts[-1]
         since, lost = uptime(), victim if fault in LOST_MACHINES else None
