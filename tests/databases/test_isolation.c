@@ -378,4 +378,15 @@ TEST(test_a_leader_that_has_never_read_the_primary_does_not_know_the_loss)
     report("", STANDBY, STANDBY);
     lose_primary();
     ck_assert_why("lacks an unknown amount");
+    bench_reach(&b, "n1", true);
+    bench_wait(&b, 60000);
+    ck_assert_uint_ne(bench_order(&b, ORDER_DEMOTE, "n1"), 0);
+}
+
+TEST(test_a_standby_without_a_position_is_a_flaw_before_the_loss)
+{
+    begin_synchronous(1, PRIMARY);
+    ck_assert_ptr_null(isolation_find_flaw(b.core, 0));
+    report(PRIMARY, STANDBY, "");
+    ck_assert_ptr_nonnull(isolation_find_flaw(b.core, 0));
 }

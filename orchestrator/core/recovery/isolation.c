@@ -1,5 +1,6 @@
 #include "orchestrator/core/recovery/isolation.h"
 
+#include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/detach.h"
@@ -11,11 +12,27 @@ bool isolation_is_configured(const struct core *core, int32_t service)
            (s->fencing != FENCING_REQUIRED && detach_of(core, service) != NULL);
 }
 
+static bool has_witnesses(const struct core *core, const struct replication *r, int32_t primary)
+{
+    const struct service *s = core_service(core, r->service);
+    int32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct position *own = &replication_replica(core, r, i)->position;
+        count += i != primary && own->is_known && !position_has_diverged(own, &r->seen);
+    }
+    return count >= s->member_count - replication_count_copies(r);
+}
+
 const char *isolation_find_flaw(const struct core *core, int32_t member)
 {
     const struct replication *r = detach_of(core, core_member(core, member)->service);
     const char *flaw = role_lease_find_flaw(core, member);
-    return flaw == NULL || r == NULL ? flaw : detach_find_flaw(core, r, member);
+    if (flaw == NULL || r == NULL)
+        return flaw;
+    flaw = detach_find_flaw(core, r, member);
+    return flaw != NULL || has_witnesses(core, r, member)
+               ? flaw
+               : _("too few standbys have a usable position: 'ephorctl why' shows which");
 }
 
 /* No other member is promoted next to one that answers as a primary, so that would lose its

@@ -54,7 +54,9 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 static bool is_unused_choice(const struct judge *j)
 {
     return j->has_final && !j->r->has_led && detach_of(j->core, j->r->service) != NULL &&
-           core_node_of(j->core, j->primary)->reach_since_ms < j->r->promoted_ms;
+           (core_node_of(j->core, j->primary)->reach_since_ms < j->r->promoted_ms ||
+            (j->r->away_ms >= j->r->promoted_ms &&
+             j->r->away_boot == core_node_of(j->core, j->primary)->boot));
 }
 
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
@@ -388,6 +390,15 @@ bool promotion_can_stay(const struct core *core, int32_t service)
     return promotion.member != NONE && promotion.loss == 0;
 }
 
+/* It has come back as a standby, or its demotion will make it one and show where it has ended. */
+static bool may_have_everything(const struct core *core, const struct replication *r,
+                                int32_t primary)
+{
+    const struct replica *replica = replication_replica(core, r, primary);
+    return replica->position.role == POSITION_STANDBY ||
+           (r->is_unwatched && replica->boots_as_standby);
+}
+
 bool promotion_allows(const struct core *core, int32_t service, enum rule cause, int32_t *target,
                       struct rule_trace *trace, struct decision *d)
 {
@@ -415,8 +426,8 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     if (promotion.member != NONE)
         *target = promotion.member;
     else if (cause == RULE_MOVE && !terms.is_planned && fit_is_again(core, s->active) &&
-             replication_replica(core, r, s->active)->position.role == POSITION_STANDBY)
-        *target = s->active; /* it came back as a standby */
+             may_have_everything(core, r, s->active))
+        *target = s->active;
     else {
         rule_decide(d, trace, RULE_NEWEST_DATA, "%s", promotion.why);
         return false;
