@@ -49,14 +49,24 @@ static bool reject(struct finding *f, bool is_acceptable, const char *fmt, ...)
 
 /* ---------------------------------------------------------------- what there is to lose */
 
-/* A member whose promotion has failed was chosen with all acknowledged writes, and has not lost any
- * since. What others have beyond that came from isolated primaries. */
-static bool is_unused_choice(const struct judge *j)
+/* A member whose promotion has failed was chosen with all acknowledged writes. What a standby has
+ * beyond that came from an isolated primary, if the chosen one has not been off since, or if too
+ * few standbys have it. */
+static bool has_abandoned_writes(const struct judge *j, const struct position *p)
 {
-    return j->has_final && !j->r->has_led && detach_of(j->core, j->r->service) != NULL &&
-           (core_node_of(j->core, j->primary)->reach_since_ms < j->r->promoted_ms ||
-            (j->r->away_ms >= j->r->promoted_ms &&
-             j->r->away_boot == core_node_of(j->core, j->primary)->boot));
+    const struct replication *r = j->r;
+    if (!j->has_final || r->has_led || detach_of(j->core, r->service) == NULL)
+        return false;
+    const struct node *node = core_node_of(j->core, j->primary);
+    uint64_t surplus = position_missing(position_of(j, j->primary), p);
+    int32_t holders = 0;
+    for (int32_t i = j->first; i < j->end; i++) {
+        uint64_t missing = position_missing(position_of(j, i), p);
+        holders += missing < surplus || missing == POSITION_UNKNOWN;
+    }
+    bool has_stayed_on = node->reach_since_ms < r->promoted_ms ||
+                         (r->away_ms >= r->promoted_ms && r->away_boot == node->boot);
+    return surplus > 0 && (has_stayed_on || holders < replication_count_copies(r));
 }
 
 /* Is its data a part, or a continuation, of what the primary wrote? An emptied or diverged copy is
@@ -74,7 +84,7 @@ static bool is_witness(const struct judge *j, int32_t member)
     if (j->core->rules >= RULES_DATA && (j->r->synchronous > 0 || must_rejoin) && j->has_final &&
         position_has_diverged(&p, position_of(j, j->primary)))
         return false;
-    if (must_rejoin && is_unused_choice(j) && position_missing(position_of(j, j->primary), &p) > 0)
+    if (must_rejoin && has_abandoned_writes(j, &p))
         return false;
     return p.is_known && !position_has_diverged(&p, &j->r->seen) &&
            (!j->r->seen.is_known || position_missing(&p, &j->r->seen) != POSITION_UNKNOWN);
