@@ -4,7 +4,7 @@
 ./whole --servers 1 --scenario detach --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 1 --scenario role_lease --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 # Abandoned writes after failed promotions; a removed role that expires; a primary that nobody has read.
-for seed in detach:64102163 detach:64410465 role_lease:64202547 role_lease:64403229; do
+for seed in detach:64102163 detach:64410465 role_lease:64202547 role_lease:64403229 role_lease:64530835; do
     ./whole --servers 1 --scenario "${seed%:*}" --seed "${seed#*:}" || exit 1
 done
 exec "$(dirname "$0")/whole.sh" 1 800 60 100 96 45 8

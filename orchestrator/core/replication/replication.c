@@ -326,8 +326,8 @@ static void apply_member(struct core *core, struct replication *r, const struct 
     if (member != s->active)
         return;
     /* Core time stands still without a leader, while promises let a leased primary write on. */
-    r->is_unwatched |=
-        s->fencing == FENCING_LEASE && report->written[0] == '\0' && r->seen_ms <= core->leads_ms;
+    r->is_unwatched |= s->fencing == FENCING_LEASE && replica->boots_as_standby &&
+                       report->written[0] == '\0' && r->seen_ms <= core->leads_ms;
     r->is_unwatched &= !replica->position.is_known;
     bool is_before_promotion =
         s->phase == PHASE_STARTING || core->at_ms - f->positions.age_ms < s->since_ms;
