@@ -80,7 +80,7 @@ FAST_UNITS = \
 	test_hours \
 	test_import_contacts \
 	test_import_nagios \
-	test_isolation \
+	test_core_isolation \
 	test_known_hosts \
 	test_known_names \
 	test_late_rejoin \
@@ -349,7 +349,7 @@ test_http_server_SOURCES = tests/unit/test_http_server.c
 test_https_SOURCES = tests/unit/test_https.c
 test_import_contacts_SOURCES = tests/unit/test_import_contacts.c $(IMPORT_NAGIOS)
 test_import_nagios_SOURCES = tests/unit/test_import_nagios.c $(IMPORT_NAGIOS)
-test_isolation_SOURCES = tests/databases/test_isolation.c
+test_core_isolation_SOURCES = tests/databases/test_core_isolation.c
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
 test_known_names_SOURCES = tests/names/test_known_names.c
 test_late_rejoin_SOURCES = tests/databases/test_late_rejoin.c
