@@ -229,7 +229,8 @@ EXTRA_PROGRAMS += test_contract_etcd test_contract_zookeeper
 FAST_TESTS += $(FAST_UNITS)
 FAST_TESTS += tests/leases/test_script_guards.sh
 FAST_TESTS += tests/recovery/test_handover.sh
-FAST_TESTS += tests/databases/test_may_discard.sh tests/databases/test_settings.py
+FAST_TESTS += tests/databases/test_may_discard.sh
+TESTS += tests/databases/test_settings.py
 TESTS += $(OTHER_UNITS)
 SHIPPED_TESTS += test_machine_scale
 if !SANITIZE # A sanitizer has a heap of its own.

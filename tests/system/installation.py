@@ -227,6 +227,7 @@ class Site:
         self.timeline.add("installing the package")
         in_parallel(lambda machine: self.install_package(machine, self.args.start_with), self.machines)
         self.timeline.add("ephorctl setup")
+        self.roles.double_promotions.clear()  # Each server was a primary of its own until it was cloned.
         self.set_up_cluster()
         self.timeline.add("adding services, hosts and receivers")
         self.add_everything_else()

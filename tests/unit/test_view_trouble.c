@@ -212,6 +212,9 @@ TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
             .is_member = true, .looks = true, .votes = true, .presence = PRESENCE_THERE};
         text_format(core->controllers[i].name, NAME_SIZE, i == 1 ? "n%u" : "c%u", i + 1);
     }
+    ck_assert(page_says(&play, "/cluster", "would wait for a person"));
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->fence_timeout_ms = 1000;
     expect_weak_point(&play, "a failure of SSH to the holder would interrupt web, because n1 does "
                              "not run a current ephor-node");
     core->controllers[2].presence = PRESENCE_ABSENT;
