@@ -48,7 +48,7 @@ static void on_line(void *data, const char *line)
 }
 
 /* A new login may take longer than a lease, so a killed ephor-node is started in the same session.
- */
+ * SIGTERM comes from a shutdown, or from an operator who wants a new login. */
 static void on_end(void *data, const char *text)
 {
     struct actor_node *node = data;
@@ -56,7 +56,7 @@ static void on_end(void *data, const char *text)
         node->restarted_ms > 0 && now_mono_ms() - node->restarted_ms < RESTART_AGAIN_MS;
     node->lease = NULL;
     if (node->phase != NODE_OPEN || !node->has_program || is_repeated ||
-        !text_starts_with(text, "ended by signal")) {
+        !text_starts_with(text, "ended by signal") || strcmp(text, "ended by signal TERM") == 0) {
         node_lost(node, text);
         return;
     }
