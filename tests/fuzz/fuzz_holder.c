@@ -343,8 +343,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char serve[] = "serve c1 1";
     char ports[] = "ports 10.0.0.0@eth0/1/2/2,3/10.0.0.0/8,::1/128 10.0.0.1@eth0/0/0/4/";
-    world = (struct world){.kernel = {world.kernel_addresses, ADDRESSES, .now_ms = 100000},
-                           .is_checked = true};
+    world = (struct world){
+        .kernel = {.addresses = world.kernel_addresses, .count = ADDRESSES, .now_ms = 100000},
+        .is_checked = true};
     holder_init(&world.holder, world.leases, world.buckets, CAPACITY);
     text_copy(world.holder.boot, sizeof(world.holder.boot), "b");
     world.holder.emit = on_answer;
