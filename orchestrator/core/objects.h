@@ -81,9 +81,11 @@ struct check {
         bool failover;                  /* It may move or restart a service. */
         bool confirm;         /* The results of several controllers are added up for `fall`. */
         bool asks_holder : 1; /* It asks which machine answers for a VIP. */
+        bool asks_fence : 1;  /* It asks a fence device about its node. */
         bool is_ping : 1;
         bool is_of_host : 1;     /* It passes whether or not a service runs. */
         bool covers_host : 1;    /* Its type is "host". No rule reads this. */
+        bool runs_on_node : 1;   /* It has no result while its node is unreachable. */
         bool wants_primary : 1;  /* Only the primary among the members passes it. */
         bool auto_observers : 1; /* Observers get a share of it, without a vote. */
     });

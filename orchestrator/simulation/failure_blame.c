@@ -166,6 +166,17 @@ static bool is_unnoticed(const struct failure_world *w, const struct service *s)
     return false;
 }
 
+static bool is_checked_only_on_lost_node(const struct core *core, const struct service *s)
+{
+    if (s->active == NONE || core_node_of(core, s->active)->reach != REACH_DOWN)
+        return false;
+    int32_t first = core_member(core, s->active)->checks;
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
+        if (!core_check(core, i)->runs_on_node)
+            return false;
+    return first != NONE;
+}
+
 static void blame_rules(const struct failure_world *w, int32_t service, struct failure_outcome *o)
 {
     const struct core *core = w->simulation.core;
@@ -178,7 +189,9 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
     bool is_retried =
         d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;
     char problem[LINE_SIZE];
-    if (is_unnoticed(w, s))
+    if (is_unnoticed(w, s) && is_checked_only_on_lost_node(core, s))
+        blame(o, d.rule, BLAME_OUTSIDE_CHECK, _("its checks have no result on a dead node"));
+    else if (is_unnoticed(w, s))
         blame(o, d.rule, BLAME_CHECKS,
               d.rule == RULE_UNPROVEN ? d.text : _("no check reports the failure"));
     else if (d.rule == RULE_FENCE)

@@ -55,6 +55,8 @@ struct failure {
     X(MEMBERS, "services.*.members", "add a member that fails independently")                     \
     X(CONTROLLERS, "controllers", "run three or five controllers that fail independently")        \
     X(CHECKS, "services.*.checks", "add a check with failover that enough controllers run")       \
+    X(OUTSIDE_CHECK, "services.*.checks",                                                         \
+      "add a check that runs on the controllers, such as icmp")                                   \
     X(MODE, "services.*.mode", "set mode = \"act\"")                                              \
     X(OBSERVED, "services.*.mode", "")                                                            \
     X(MOVES_MAX, "services.*.moves_max", "raise moves_max or shorten moves_window")               \

@@ -88,13 +88,21 @@ void simulation_lose_node(struct simulation *p, int32_t node, int64_t at_ms)
                                                        .frozen = ""}});
 }
 
+static void silence_list(struct simulation *p, int32_t first, int64_t at_ms)
+{
+    for (int32_t i = first; i != NONE; i = core_check(p->core, i)->next)
+        simulation_report(p, i,
+                          core_check(p->core, i)->runs_on_node ? STATE_UNKNOWN : STATE_CRITICAL,
+                          CAUSE_SILENT, at_ms);
+}
+
 void simulation_silence_node(struct simulation *p, int32_t node, int64_t at_ms)
 {
     const struct core *core = p->core;
-    report_list(p, core_node(core, node)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
+    silence_list(p, core_node(core, node)->checks, at_ms);
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)
-        report_list(p, core_member(core, i)->checks, STATE_CRITICAL, CAUSE_SILENT, at_ms);
+        silence_list(p, core_member(core, i)->checks, at_ms);
 }
 
 /* Whoever asks who answers for this VIP sees it where it is now. */

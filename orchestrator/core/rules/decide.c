@@ -255,8 +255,15 @@ static void decide_unmeasured(const struct core *core, const struct service *s,
     int32_t origin = fit_find_origin(core, s);
     char text[TEXT_SIZE];
     verdict_explain_member(core, s->active, text);
-    if (origin != NONE && core_node_of(core, s->active)->reach == REACH_UP &&
-        core_is_fit(core, origin, NULL) && fit_is_ready(core, origin))
+    const struct node *node = core_node_of(core, s->active);
+    if (core->rules >= RULES_HEALTH && node->reach == REACH_DOWN && s->vips == NONE &&
+        !s->is_observed && s->member_count > 1)
+        rule_decide(d, trace, RULE_UNKNOWN,
+                    "%s is unreachable, and no check has a result: once it is off, run "
+                    "'ephorctl fence %s --done'",
+                    node->name, node->name);
+    else if (origin != NONE && node->reach == REACH_UP && core_is_fit(core, origin, NULL) &&
+             fit_is_ready(core, origin))
         decide_trial(core, origin, RULE_BETTER_MEMBER, text, trace, d);
     else
         rule_decide(d, trace, RULE_UNKNOWN, "%s", text);

@@ -132,6 +132,8 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
     to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
     to->is_of_host = is_of_host(from);
     to->covers_host = strcmp(from->type, "host") == 0;
+    to->asks_fence = from->kind == EPHOR__CHECK_KIND__FENCE_DEVICE;
+    to->runs_on_node = policy_is_remote_check(from) && !to->asks_fence;
     to->agree = (uint8_t)from->agree;
     to->agree_count = (uint16_t)from->agree_count;
     to->vantage = (uint8_t)from->vantage;
