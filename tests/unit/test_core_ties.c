@@ -1,6 +1,7 @@
 /* What services have to do with one another: rules 26 and 27, apart, and what fits on a node. Two
  * services, web (with an address) and db, on n1, n2 and n3; db comes second in the policy. */
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
@@ -253,6 +254,45 @@ TEST(test_rule_27_does_not_wait_for_ever)
     carry_out();
     ck_assert_str_eq(place(DB), "n2");
     ck_assert_int_eq(service(WEB)->rule, RULE_HEALTHY);
+}
+
+static void fenced_group(struct core *core)
+{
+    web_requires_db(core);
+    core_change_service(core, core_service(core, WEB))->ties[1] =
+        (struct tie){DEPENDENCY_TOGETHER, DB};
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->fence_timeout_ms = 20000;
+}
+
+TEST(a_failed_stop_of_a_follower_fences_only_in_a_failover, .rows = 2)
+{
+    bool is_planned = _i == 1;
+    draft.run = RUN_ACTIVE;
+    draft.adjust = fenced_group;
+    open_settled();
+    b.core->rules = RULES_HEALTH;
+    if (is_planned)
+        bench_ask(&b, VERB_FAILOVER, "db", "n2");
+    else
+        bench_say(&b, 1, 3, STATE_CRITICAL);
+    ck_assert_int_eq(service(WEB)->phase, PHASE_STOPPING);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    ck_assert_int_eq(service(WEB)->phase, is_planned ? PHASE_STEADY : PHASE_FENCING);
+}
+
+TEST(without_a_result_or_an_address_the_operator_is_told_what_helps)
+{
+    struct decision d;
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    b.core->rules = RULES_HEALTH;
+    bench_reach(&b, "n1", false);
+    bench_say(&b, 1, 3, STATE_UNKNOWN);
+    decide_service(b.core, DB, NULL, &d);
+    ck_assert_ptr_nonnull(strstr(d.text, "ephorctl fence n1 --done"));
+    bench_ask(&b, VERB_FENCED, "", "n1");
+    ck_assert_int_ne(service(DB)->phase, PHASE_STEADY);
 }
 
 static void web_after_db(struct core *core)
