@@ -37,7 +37,7 @@ def fenced_pair(lab: Any) -> Iterator[Any]:
         power.close()
 
 
-@scenario(tier="slow", controllers=2, settle=False, patient=False, settings=HASTY, edits=(ONCE, *FENCED), seconds=50)
+@scenario(tier="slow", controllers=2, settle=False, patient=False, settings=HASTY, edits=(ONCE, *FENCED), seconds=100)
 def the_survivor_takes_over_once_a_device_confirms(lab: Any) -> None:
     """The service needs a confirmed stop, for which the same power-off counts."""
     for n in (1, 2):
@@ -45,7 +45,9 @@ def the_survivor_takes_over_once_a_device_confirms(lab: Any) -> None:
         lab.lab("stop-service", n)
     with fenced_pair(lab) as power:
         c2 = lab.cluster["c2"]
-        claim("a power-off by the fence devices." in c2.ctl("cluster", "status").stdout, "the tie-breaker is not shown")
+        wait_for("the unplugged device is noticed", lambda: "no fence device of n1 answers" in pair_problem(c2), 120)
+        said = c2.ctl("cluster", "status").stdout
+        claim("a power-off by the fence devices, but" in said and "the other one goes on" not in said, said)
         said = c2.ctl("simulate", "--down", "n1").stdout
         claim("no quorum is left" not in said, said)
         lab.lab("cut", 1)

@@ -255,6 +255,21 @@ static void note_contact(struct quorum *q)
         fence->has_met = true;
 }
 
+/* The devices are still tried, and their checks raise a problem of their own. */
+static void describe_failing_devices(const struct core *core, int32_t node, char problem[TEXT_SIZE])
+{
+    bool has_device = false;
+    for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (check->asks_fence && check->verdict != STATE_CRITICAL)
+            return;
+        has_device |= check->asks_fence;
+    }
+    if (has_device)
+        text_format(problem, TEXT_SIZE, "no fence device of %s answers",
+                    core_node(core, node)->name);
+}
+
 static void report_problem(struct quorum *q, const char *problem)
 {
     struct pair *pair = &q->pair;
@@ -286,6 +301,10 @@ void pair_fence_work(struct quorum *q)
         text_format(problem, sizeof(problem), "%s is not switched off: %s", fence->node, restraint);
     if (engine_members(q->engine)->fences)
         report_problem(q, problem[0] == '\0' && is_lost ? fence->failure : problem);
+    if (can_work && q->pair.problem[0] == '\0') {
+        describe_failing_devices(quorum_newest(q)->core, machines.own.node, q->pair.problem);
+        describe_failing_devices(quorum_newest(q)->core, machines.other.node, q->pair.problem);
+    }
     if (!is_lost || restraint != NULL)
         pair_fence_cancel(q);
     else if (fence->since_ms == 0)
