@@ -145,9 +145,9 @@ class Lab:
                         LSAN_OPTIONS="print_suppressions=0:suppressions=" +
                         os.path.join(os.path.dirname(os.path.abspath(__file__)), "lsan.supp"))
 
-    def lab(self, *args, check=True):
+    def lab(self, *args, check=True, timeout=60):
         command = [LAB, *map(str, args)]
-        done = subprocess.run(command, env=self.env, capture_output=True, text=True, timeout=60,
+        done = subprocess.run(command, env=self.env, capture_output=True, text=True, timeout=timeout,
                               check=False)
         if done.returncode == EXIT_SKIP:
             raise Skipped(done.stderr.strip())

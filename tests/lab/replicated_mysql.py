@@ -108,7 +108,7 @@ class MysqlFamily(ScriptedServer):
         self.write_control(f"{self.server} --defaults-file=/run/node/my.cnf", f"{client} -e 'DO 1'")
         for n in NODES:
             self.write_options(n)
-        self.lab.lab("on", 1, *self.initialize)
+        self.lab.lab("on", 1, *self.initialize, timeout=240)
         for n in (2, 3):
             self.copy_data(1, n)
         for n in NODES:
@@ -499,6 +499,7 @@ def verify_names_common_settings(db):
     claim_option_named(db, f"loose-{db.source_side}", f"remove {db.source_side} from the option file")
     claim_named(db, 3, "CREATE USER other", settings="replication_user=other")
     claim_named(db, 3, "set replication_password", settings="replication_password=")
+    claim_named(db, 3, "correct replication_password", settings="replication_password=typo")
     claim_named(db, 3, "set print_defaults", settings="print_defaults=false")
 
 
