@@ -11,6 +11,7 @@ from first_steps import forget_everything, places
 from gate import gate, write
 from holder_faults import SETTINGS, cut_off, drilled, killed, one_move, paused
 from lab import TOP, VIP, claim, no_lapse, stays, wait_for
+from operate import drill_command
 from routed import ROUTER, ip
 from scenario import scenario
 
@@ -86,6 +87,10 @@ def a_name_leads_clients_to_one_holder(lab):
     lab.start()
     lab.settled()
     wait_for("the name leads to n1", lambda: fetch(lab, NAME) == ["n1"])
+    for place in ("cli", "c1"):
+        command = drill_command(lab, "--probe", "10.77.0.11:80", place=place)
+        said = subprocess.run(command, input="n\n", capture_output=True, text=True, check=False, timeout=60).stdout
+        claim(("It is exempt" if place == "c1" else "as clients would") in said, said)
     told = drilled(lab, "dns")
     for key in ("back_outage_ms", "back_resolved_ms"):
         claim(0 < int(told[key]) < 50000, f"the drill does not follow the TTL: {told}")

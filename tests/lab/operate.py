@@ -145,9 +145,9 @@ def what_is_foretold_is_what_happens(lab):
     lab.client_reaches("n1")
 
 
-def drill_command(lab, *args):
+def drill_command(lab, *args, place="cli"):
     """ephorctl drill among the clients."""
-    return ["ip", "netns", "exec", lab.ns("cli"), os.path.join(lab.build, "ephorctl"), "--socket",
+    return ["ip", "netns", "exec", lab.ns(place), os.path.join(lab.build, "ephorctl"), "--socket",
             lab.path("ctl.sock"), "drill", "web", *args]
 
 

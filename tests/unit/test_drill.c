@@ -138,6 +138,28 @@ static int connect_to(uint16_t port)
     return fd;
 }
 
+TEST(an_outage_that_spans_both_ways_counts_for_both)
+{
+    struct client client;
+    struct probe probe = {.check = EPHOR__CHECK__INIT, .name = "it"};
+    struct tally tallies[WAYS_MAX];
+    uint16_t port;
+    close(listen_anywhere(&port));
+    probe.check.kind = EPHOR__CHECK_KIND__TCP;
+    probe.check.host = TEXT("127.0.0.1");
+    probe.check.port = port;
+    probe.check.timeout_ms = TRY_MAX_MS;
+    ck_assert_int_eq(client_init(&client, &probe, NULL), ERR_OK);
+    for (uint32_t way = 0; way < WAYS_MAX; way++) {
+        int64_t end_ms = now_mono_ms() + 10 * TRY_EVERY_MS;
+        client_go(&client, way);
+        ASSERT_EVENTUALLY(NULL, now_mono_ms() >= end_ms);
+    }
+    client_close(&client, tallies, NULL);
+    ck_assert_int_gt(tallies[0].outage_us, 0);
+    ck_assert_int_gt(tallies[1].outage_us, tallies[0].outage_us);
+}
+
 /* A full backlog answers nobody: every try hangs. */
 TEST(tries_that_hang_hold_up_no_others)
 {

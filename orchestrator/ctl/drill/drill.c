@@ -157,8 +157,11 @@ static int ask(const struct drill *d, const Ephor__Policy *policy)
         if (code != CTL_OK)
             return code;
         if (d->probe.name[0] != '\0')
-            printf("During the drill this machine connects to %s every %d ms, as clients would.\n",
-                   d->probe.name, TRY_EVERY_MS);
+            printf("During the drill this machine connects to %s every %d ms%s.\n", d->probe.name,
+                   TRY_EVERY_MS, d->probe.is_exempt ? "" : ", as clients would");
+        if (d->probe.is_exempt)
+            puts("It is exempt from the guarded ports, so clients may have a longer outage.\n"
+                 "To measure theirs, run the drill on a client, with --server.");
         for (size_t i = 0; i < policy->n_services; i++)
             if (strcmp(policy->services[i]->name, d->service) == 0)
                 printf(

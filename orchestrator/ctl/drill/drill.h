@@ -28,6 +28,7 @@ struct probe { /* what a client tries */
     char name[2048]; /* of it, for people; "": nothing */
     char host[256], url[2048];
     enum mechanism mechanism;
+    bool is_exempt; /* The old node goes on answering this machine, unlike the clients. */
     const char
         *moving_name; /* Each move has to change the addresses of this name, or it is NULL. */
 };

@@ -65,8 +65,9 @@ static void count(struct tries *t, const struct try *try)
     tally->tries++;
     if (!try->is_good) {
         tally->failed++;
-        if (t->out == NULL)
-            t->out = tally;
+        if (t->out != tally) /* A move may also break the last try of the way before it. */
+            end_outage(t, try->begun_us);
+        t->out = tally;
         return;
     }
     end_outage(t, try->begun_us);

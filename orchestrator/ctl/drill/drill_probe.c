@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/drill/drill.h"
 
+#include <ifaddrs.h>
 #include <netdb.h>
 #include <string.h>
 #include <xxhash.h>
@@ -131,6 +132,33 @@ static int choose_own(struct probe *probe, const Ephor__Policy *policy, const ch
     return ERR_OK;
 }
 
+static bool is_listed(const Ephor__Vip *vip, const struct sockaddr *address)
+{
+    char text[NI_MAXHOST];
+    struct ip_network own, exempt;
+    if (address == NULL || (address->sa_family != AF_INET && address->sa_family != AF_INET6) ||
+        getnameinfo(address, sizeof(struct sockaddr_in6), text, sizeof(text), NULL, 0,
+                    NI_NUMERICHOST) != 0 ||
+        !ip_network_parse(text, &own))
+        return false;
+    for (size_t i = 0; i < vip->ports->n_exempt; i++)
+        if (ip_network_parse(vip->ports->exempt[i], &exempt) && ip_network_contains(&exempt, &own))
+            return true;
+    return false;
+}
+
+static bool is_exempt(const Ephor__Vip *vip)
+{
+    struct ifaddrs *list;
+    bool is_found = false;
+    if (vip->ports == NULL || getifaddrs(&list) != 0)
+        return false;
+    for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next)
+        is_found |= is_listed(vip, at->ifa_addr);
+    freeifaddrs(list);
+    return is_found;
+}
+
 int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *policy,
                  const char *service, const char *site, struct errbuf *e)
 {
@@ -140,6 +168,8 @@ int probe_choose(struct probe *probe, const char *wanted, const Ephor__Policy *p
         wanted != NULL ? read_wanted(probe, wanted, e) : choose_own(probe, policy, service, vip, e);
     if (probe->moving_name != NULL && strstr(probe->name, probe->moving_name) == NULL)
         probe->moving_name = NULL;
+    probe->is_exempt =
+        probe->name[0] != '\0' && vip < policy->n_vips && is_exempt(policy->vips[vip]);
     probe->check.host = probe->host;
     probe->check.url = probe->url;
     probe->check.timeout_ms = TRY_MAX_MS;

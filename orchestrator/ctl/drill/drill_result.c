@@ -71,7 +71,8 @@ static void print_way(const struct drill *d, const struct way *way, const json_t
         printf("; %s led there %.3f s after the request", d->probe.moving_name,
                seconds(way->resolved_ms));
     if (d->probe.name[0] != '\0')
-        printf("; clients were without an answer for %.3f s (%u of %u tries failed)",
+        printf("; %s without an answer for %.3f s (%u of %u tries failed)",
+               d->probe.is_exempt ? "this exempt machine was" : "clients were",
                seconds(outage_ms(d, way)), way->tally.failed, way->tally.tries);
     putchar('\n');
     FOR_EACH_JSON (line, steps)
