@@ -55,7 +55,7 @@ static const char *explain(const struct core *core, const struct service *s, str
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         if (vip_is_missing(core, core_vip(core, i)))
             text_format(text, LINE_SIZE, "clients cannot reach %s", core_vip(core, i)->address);
-    if (health.check != NONE) {
+    if (health.check != NONE && core_check(core, health.check)->is_known) {
         const struct check *check = core_check(core, health.check);
         char share[TEXT_SIZE];
         text_format(text, LINE_SIZE, "check %s: %s", core_check_id(core, check),

@@ -97,6 +97,17 @@ TEST(forgotten_opinions_do_not_bring_a_node_back)
     ck_assert_int_eq(health_of_node(b.core, SWITCH).serving, SERVING_YES);
 }
 
+TEST(a_late_result_does_not_end_the_outage_of_a_node_that_is_off)
+{
+    lose(N1_PING);
+    bench_reach(&b, "n1", false);
+    bench_ask(&b, VERB_FENCED, "", "n1");
+    bench_say(&b, 1, N1_PING, STATE_OK);
+    ck_assert(outage_is_open(&core_node(b.core, N1)->outage));
+    bench_reach(&b, "n1", true);
+    ck_assert(!outage_is_open(&core_node(b.core, N1)->outage));
+}
+
 TEST(a_member_on_a_silent_node_serves_while_a_check_passes)
 {
     bench_ask(&b, VERB_PAUSE, "", "");
