@@ -66,9 +66,9 @@ def a_hanging_disk_gives_way_only_to_one_that_works(lab: Any) -> None:
     lab.lab("break-service", 2)  # This gives both something to write.
     wait_for("both disks hang", lambda: c1.storage_ok() is False and c2.storage_ok() is False, 30)
     stays("neither gives up", lambda: lab.has_address(1) and "leaving all decisions" not in c1.log() + c2.log(), 4)
+    lab.lab("mend-service", 2)  # Its restart follows as soon as the disks work.
     for trigger in triggers:
         trigger.unlink()
-    lab.lab("mend-service", 2)
     await_pair(lab)
     lose_the_active_disk(lab, triggers[0])
 

@@ -7,7 +7,8 @@ AGENT = "/usr/lib/ocf/resource.d/heartbeat/nginx"
 
 
 def servers(lab, n):
-    return lab.lab("on", n, "sh", "-c", "pgrep --ns $$ --nslist net -x nginx")
+    """Only the master counts, because the agent's monitor runs nginx, too."""
+    return lab.lab("on", n, "sh", "-c", "pgrep --ns $$ --nslist net --oldest -x nginx")
 
 
 def adopt_and_boot(lab):

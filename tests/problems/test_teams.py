@@ -53,7 +53,7 @@ class Company(Daemon):
         """Its address is in a secret file of its own."""
         secret = self.write(f"secrets/{name}", f"url=http://127.0.0.1:{port or self.inboxes.server_port}/{name}\n")
         return (f'{name} : {{ type = "webhook"; secret = "{secret}"; select = [ "{label}" ]; after = "0s"; '
-                f'group_wait = "1s"; timeout = "{"5m" if port else "10s"}"; }};\n')
+                f'group_wait = "1s"; timeout = "{"5m" if port else "2m"}"; }};\n')
 
     def teams(self, count):
         return "".join(self.receiver(f"t{i}", f"team=t{i}") for i in range(count))
