@@ -12,7 +12,6 @@
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -68,29 +67,14 @@ bool fence_frees(const struct core *core, int32_t i, const struct service *s, co
     return false;
 }
 
-static bool is_moved_by_failure(const struct service *s)
-{
-    return s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH;
-}
-
-/* A follower shares the cause of its head. After that move, it does so only while it is down. */
-static bool follows_failover(const struct core *core, const struct service *s)
-{
-    const struct member *from = core_member(core, s->from);
-    const struct service *head = core_service(core, dependency_head(core, from->service));
-    bool is_moving = head->phase != PHASE_STEADY;
-    int32_t to = is_moving ? head->target : head->active;
-    return core->rules >= RULES_RESTART_ORDER && head != s && is_moved_by_failure(head) &&
-           head->from != NONE && core_member(core, head->from)->node == from->node && to != NONE &&
-           to != head->from && (is_moving || from->verdict == STATE_CRITICAL);
-}
-
 /* A planned move is not worth a node that can still be asked, nor is a service that has no other
  * place. */
 bool fence_has_cause(const struct core *core, const struct service *s)
 {
-    bool is_failure = (is_moved_by_failure(s) && s->target != s->from) || follows_failover(core, s);
-    return is_failure || core_node(core, core_member(core, s->from)->node)->reach != REACH_UP;
+    bool is_failure =
+        (s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH) && s->target != s->from;
+    return is_failure || dependency_follows_failover(core, s) ||
+           core_node(core, core_member(core, s->from)->node)->reach != REACH_UP;
 }
 
 bool fence_is_worth(const struct core *core, const struct service *s)

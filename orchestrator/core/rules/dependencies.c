@@ -41,6 +41,19 @@ int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t 
     return NONE;
 }
 
+bool dependency_follows_failover(const struct core *core, const struct service *s)
+{
+    const struct member *from = core_member(core, s->from);
+    const struct service *head = core_service(core, dependency_head(core, from->service));
+    bool is_failure = head->cause == RULE_MOVE || head->cause == RULE_OUT_OF_REACH;
+    bool is_moving = head->phase != PHASE_STEADY;
+    int32_t to = is_moving ? head->target : head->active;
+    if (core->rules < RULES_HEALTH || head == s || !is_failure || head->from == NONE)
+        return false;
+    return core_member(core, head->from)->node == from->node && to != NONE && to != head->from &&
+           (is_moving || from->verdict == STATE_CRITICAL);
+}
+
 static bool has_tie(const struct core *core, int32_t service, enum dependency_kind kind,
                     int32_t other)
 {

@@ -17,6 +17,10 @@ int32_t dependency_head(const struct core *core, int32_t service);
 /* The followers of a head one by one: the next after `i`, or NONE. Begin with NONE. */
 int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t i);
 
+/* Is this follower being stopped because its head fails over from the same node? Once the head has
+ * arrived, that only holds for a follower that is down. */
+bool dependency_follows_failover(const struct core *core, const struct service *s);
+
 /* The first service with which this one has a tie of this kind, after `i`; begin with NONE. */
 int32_t dependency_next(const struct core *core, int32_t service, enum dependency_kind kind,
                         int32_t i);
