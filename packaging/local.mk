@@ -4,7 +4,7 @@ EXTRA_DIST += .gitattributes packaging/commit packaging/commit.sh packaging/epho
 	debian/ephor.dirs debian/ephor.install debian/ephor.postinst debian/ephor.postrm debian/ephor.prerm \
 	debian/ephor-node.postinst debian/ephor-node.prerm \
 	debian/ephor-database-checks.install debian/ephor-dev.install debian/ephor-node.install \
-	debian/ephor.lintian-overrides
+	debian/ephor.lintian-overrides debian/ephor-node.lintian-overrides
 
 # The same bytes from the same commit, whoever makes the archive, where and when.
 REPRODUCIBLE_TAR = tar --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX,a-s \
