@@ -6,6 +6,7 @@
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/machine/controller_hosts.h"
@@ -312,15 +313,44 @@ static const char *explain_wait(const struct core *core, int32_t service, int32_
     return find_remedy(exposure);
 }
 
+static bool has_outside_check(const struct core *core, int32_t first)
+{
+    for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
+        if (core_check(core, i)->failover && !core_check(core, i)->runs_on_node)
+            return true;
+    return false;
+}
+
+/* Only a lease, or a check that runs elsewhere, shows that the node of a group is dead. */
+static bool misses_dead_node(const struct core *core, int32_t head)
+{
+    if (dependency_head(core, head) != head || !service_has_stop(core_service(core, head)))
+        return false;
+    for (int32_t i = head; i != NONE;
+         i = dependency_next_follower(core, head, i == head ? NONE : i)) {
+        const struct service *s = core_service(core, i);
+        if (s->active == NONE || s->vips != NONE || role_lease_of(core, s) != NULL ||
+            has_outside_check(core, core_member(core, s->active)->checks) ||
+            has_outside_check(core, core_node_of(core, s->active)->checks))
+            return false;
+    }
+    return true;
+}
+
 static bool find_waiting(const struct core *core, struct weak_point *point)
 {
     struct waiting waiting = {.node = NULL};
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        int32_t member = s->is_observed || s->member_count < 2 ? NONE : find_unfenced(core, s);
-        if (member != NONE)
-            add_waiting(&waiting, service_name(s), core_node_of(core, member)->name,
-                        explain_wait(core, i, member));
+        if (s->is_observed || s->member_count < 2)
+            continue;
+        int32_t member = find_unfenced(core, s);
+        const char *remedy = member == NONE ? NULL : explain_wait(core, i, member);
+        if (remedy != NULL)
+            add_waiting(&waiting, service_name(s), core_node_of(core, member)->name, remedy);
+        else if (misses_dead_node(core, i))
+            add_waiting(&waiting, service_name(s), core_node_of(core, s->active)->name,
+                        _("add a check that runs on the controllers, such as icmp"));
     }
     return end_waiting(&waiting, point);
 }

@@ -217,6 +217,21 @@ static void expect_weak_point(struct play *play, const char *expected)
     json_decref(json);
 }
 
+TEST(a_service_that_would_stay_on_a_dead_node_is_a_weak_point)
+{
+    struct play play;
+    play_open_well(&play);
+    struct core *core = play.feed.machine.core;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        core_node(core, i)->fence_timeout_ms = 1000;
+    ck_assert(!page_says(&play, "/cluster", "add a check that runs on the controllers"));
+    for (int32_t i = 0; i < core_check_count(core); i++)
+        core_check(core, i)->runs_on_node = core_check(core, i)->failover;
+    ck_assert(page_says(&play, "/cluster", "batch would wait for a person"));
+    ck_assert(page_says(&play, "/cluster", "add a check that runs on the controllers"));
+    feed_close(&play.feed);
+}
+
 TEST(single_failures_of_ephor_that_would_interrupt_a_service_are_named)
 {
     struct play play;

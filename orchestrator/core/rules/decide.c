@@ -259,9 +259,9 @@ static void decide_unmeasured(const struct core *core, const struct service *s,
     if (core->rules >= RULES_HEALTH && node->reach == REACH_DOWN && s->vips == NONE &&
         !s->is_observed && s->member_count > 1)
         rule_decide(d, trace, RULE_UNKNOWN,
-                    "%s is unreachable, and no check has a result: once it is off, run "
-                    "'ephorctl fence %s --done'",
-                    node->name, node->name);
+                    "%s is unreachable, and no check has a result: if it is off, run "
+                    "'ephorctl fence %s%s'",
+                    node->name, node->name, node->fence_timeout_ms > 0 ? "" : " --done");
     else if (origin != NONE && node->reach == REACH_UP && core_is_fit(core, origin, NULL) &&
              fit_is_ready(core, origin))
         decide_trial(core, origin, RULE_BETTER_MEMBER, text, trace, d);
@@ -356,6 +356,13 @@ static bool decide_unannounced(const struct core *core, int32_t service, struct 
     return false;
 }
 
+static const char *explain_loss(const struct core *core, const struct service *s)
+{
+    return s->vips == NONE && role_lease_of(core, s) == NULL && core->rules >= RULES_HEALTH
+               ? _("its node is down")
+               : _("its addresses expired with their leases");
+}
+
 /* A follower that does not work where it is, and cannot be helped there, takes its head along. */
 static bool decide_for_followers(const struct core *core, int32_t head, struct rule_trace *trace,
                                  struct decision *d)
@@ -390,8 +397,7 @@ static bool decide_for_followers(const struct core *core, int32_t head, struct r
             return true;
         text_format(why, sizeof(why), _("%s, which belongs with it, is down, because %s"),
                     service_name(s),
-                    is_out ? _("its addresses expired with their leases")
-                           : verdict_explain_member(core, s->active, text));
+                    is_out ? explain_loss(core, s) : verdict_explain_member(core, s->active, text));
         decide_failover(core, head, is_out ? RULE_OUT_OF_REACH : RULE_MOVE, why, trace, d);
         return true;
     }
@@ -464,8 +470,7 @@ static void decide_active(const struct core *core, int32_t service, struct rule_
     rule_pass(trace, RULE_DRAIN, "%s is not in maintenance", node->name);
     if (address_loss_is_certain(core, service, trace, d)) {
         if (may_replace(core, service, trace, d))
-            decide_failover(core, service, RULE_OUT_OF_REACH,
-                            _("its addresses expired with their leases"), trace, d);
+            decide_failover(core, service, RULE_OUT_OF_REACH, explain_loss(core, s), trace, d);
         return;
     }
     if (active->verdict == STATE_UNKNOWN) {
