@@ -21,6 +21,7 @@ static void setup(void)
     core->fences_max = 1;
     core->fence_after_ms = FIRST_MS;
     core_node(core, OWN)->fence_timeout_ms = core_node(core, OTHER)->fence_timeout_ms = 1000;
+    core_node(core, OWN)->checks = core_node(core, OTHER)->checks = NONE;
     core_node(core, OTHER)->reach_by[OWN] = REACH_DOWN;
     core_service(core, 0)->active = core_vip(core, 0)->holder = OTHER;
 }
