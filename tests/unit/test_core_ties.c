@@ -7,11 +7,13 @@
 
 static struct bench b;
 static struct draft draft;
-enum { WEB, DB };
+static int32_t unstoppable; /* carry_out lets its stops fail. */
+enum { WEB, DB, FILES };
 
 static void setup(void)
 {
     draft = draft_pair();
+    unstoppable = NONE;
     draft.nodes = 3;
     draft.services = 2;
     for (int i = 0; i < 3; i++)
@@ -45,17 +47,18 @@ static void carry_out(void)
         if (i == orders.count)
             return;
         const struct order *o = &orders.list[i];
-        bench_tell(&b, o->kind, o->id,
-                   o->vip != NONE ? core_vip(b.core, o->vip)->name
-                                  : service_name(service(o->service)),
-                   core_node(b.core, o->node)->name, RESULT_DONE);
+        bench_tell(
+            &b, o->kind, o->id,
+            o->vip != NONE ? core_vip(b.core, o->vip)->name : service_name(service(o->service)),
+            core_node(b.core, o->node)->name,
+            o->kind == ORDER_STOP && o->service == unstoppable ? RESULT_FAILED : RESULT_DONE);
     }
 }
 
 static void open_settled(void)
 {
     bench_open(&b, &draft);
-    for (uint32_t i = 0; i < 6; i++)
+    for (uint32_t i = 0; i < 3 * (uint32_t)draft.services; i++)
         bench_say(&b, 1, i, STATE_OK);
     for (int32_t i = 0; i < 3; i++)
         bench_reach(&b, core_node(b.core, i)->name, true);
@@ -271,7 +274,6 @@ TEST(a_failed_stop_of_a_follower_fences_only_in_a_failover, .rows = 2)
     draft.run = RUN_ACTIVE;
     draft.adjust = fenced_group;
     open_settled();
-    b.core->rules = RULES_HEALTH;
     if (is_planned)
         bench_ask(&b, VERB_FAILOVER, "db", "n2");
     else
@@ -281,12 +283,60 @@ TEST(a_failed_stop_of_a_follower_fences_only_in_a_failover, .rows = 2)
     ck_assert_int_eq(service(WEB)->phase, is_planned ? PHASE_STEADY : PHASE_FENCING);
 }
 
+static void web_on_files_on_db(struct core *core)
+{
+    const int32_t chain[] = {DB, FILES, WEB};
+    for (int i = 1; i < 3; i++) {
+        struct tie *ties = core_change_service(core, core_service(core, chain[i]))->ties;
+        ties[0] = (struct tie){DEPENDENCY_REQUIRES, chain[i - 1]};
+        ties[1] = (struct tie){DEPENDENCY_TOGETHER, DB};
+    }
+}
+
+static void open_chain(void)
+{
+    draft.run = RUN_ACTIVE;
+    draft.services = 3;
+    draft.service_names[FILES] = "files";
+    memcpy(draft.members[FILES], draft.members[DB], sizeof(draft.members[DB]));
+    draft.adjust = web_on_files_on_db;
+    open_settled();
+}
+
+TEST(a_group_stays_if_a_follower_cannot_be_stopped_for_a_planned_move, .rows = 2)
+{
+    open_chain();
+    bench_ask(&b, VERB_FAILOVER, "db", "n2");
+    if (_i == 1) {
+        bench_done(&b, ORDER_STOP, "n1");
+        bench_done(&b, ORDER_RELEASE, "n1");
+    }
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    ck_assert_int_eq(service(FILES)->phase, PHASE_STEADY);
+    carry_out();
+    for (int32_t i = 0; i < 3; i++)
+        ck_assert_str_eq(place(i), "n1");
+}
+
+TEST(a_follower_does_not_start_without_one_that_was_left_behind)
+{
+    open_chain();
+    bench_say(&b, 1, 3, STATE_CRITICAL);
+    unstoppable = FILES;
+    carry_out();
+    ck_assert_str_eq(place(DB), "n2");
+    ck_assert_str_eq(place(WEB), "");
+    unstoppable = NONE;
+    bench_wait(&b, 700000);
+    carry_out();
+    ck_assert_str_eq(place(WEB), "n2");
+}
+
 TEST(without_a_result_or_an_address_the_operator_is_told_what_helps)
 {
     struct decision d;
     draft.run = RUN_ACTIVE;
     open_settled();
-    b.core->rules = RULES_HEALTH;
     bench_reach(&b, "n1", false);
     bench_say(&b, 1, 3, STATE_UNKNOWN);
     decide_service(b.core, DB, NULL, &d);

@@ -38,15 +38,6 @@
 
 #include <string.h>
 
-static void phase_set(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
-{
-    if (phase == PHASE_STEADY)
-        scores_accept_loss(core, s, NONE);
-    s->phase = (uint8_t)phase;
-    s->since_ms = core->at_ms;
-    s->deadline_ms = limit_ms == NEVER_MS ? NEVER_MS : core->at_ms + limit_ms;
-}
-
 /* ---------------------------------------------------------------- the end, and the beginning */
 
 static void end_move(struct core *core, int32_t service, struct effects *effects)
@@ -58,7 +49,7 @@ static void end_move(struct core *core, int32_t service, struct effects *effects
             (struct moved){s->from, s->active, (enum rule)s->cause};
     s->placing_ms = 0;
     move_forget_better(core, s);
-    phase_set(core, s, PHASE_STEADY, NEVER_MS);
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
     journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is active on %s",
                 core_node_of(core, s->active)->name);
     if (service_settings(s)->after_timeout_ms == 0)
@@ -72,12 +63,12 @@ static void end_move(struct core *core, int32_t service, struct effects *effects
     more->after_member = s->active;
     more->after_ms = core->at_ms + service_settings(s)->after_timeout_ms + ORDER_SLACK_MS;
     if (s->awaits_after)
-        phase_set(core, s, PHASE_VERIFYING, more->after_ms - core->at_ms);
+        move_set_phase(core, s, PHASE_VERIFYING, more->after_ms - core->at_ms);
 }
 
 static void begin_acquire(struct core *core, struct service *s, enum phase phase)
 {
-    phase_set(core, s, phase, vip_acquire_ms(core, s));
+    move_set_phase(core, s, phase, vip_acquire_ms(core, s));
 }
 
 static void begin_start(struct core *core, int32_t service, struct effects *effects)
@@ -91,8 +82,8 @@ static void begin_start(struct core *core, int32_t service, struct effects *effe
         return;
     }
     s->order = core->index;
-    phase_set(core, s, PHASE_STARTING,
-              (int64_t)service_settings(s)->start_timeout_ms + ORDER_SLACK_MS);
+    move_set_phase(core, s, PHASE_STARTING,
+                   (int64_t)service_settings(s)->start_timeout_ms + ORDER_SLACK_MS);
     journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
                 s->run == RUN_ACTIVE ? "start" : "promote", core_node_of(core, s->target)->name);
 }
@@ -101,7 +92,7 @@ static void begin_release(struct core *core, int32_t service, struct effects *ef
 {
     struct service *s = core_service(core, service);
     int32_t keeps = s->target == NONE ? NONE : core_member(core, s->target)->node;
-    phase_set(core, s, PHASE_RELEASING, NEVER_MS);
+    move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         struct vip *vip = core_vip(core, i);
         if (vip->phase != VIP_FREE && (vip->holder != keeps || vip->phase == VIP_LOST))
@@ -142,8 +133,8 @@ static void begin_stop(struct core *core, int32_t service, struct effects *effec
         journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
                     s->run == RUN_ACTIVE ? "stop" : "demote", core_node_of(core, s->from)->name);
     s->order = core->index;
-    phase_set(core, s, PHASE_STOPPING,
-              (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS);
+    move_set_phase(core, s, PHASE_STOPPING,
+                   (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS);
 }
 
 /* What requires it is stopped before it is, unless a restart has left that running. */
@@ -153,7 +144,7 @@ static void begin_clear(struct core *core, int32_t service, struct effects *effe
     if (dependency_is_cleared(core, service) || (s->cause == RULE_ORDERED && s->from == NONE))
         begin_stop(core, service, effects);
     else
-        phase_set(core, s, PHASE_CLEARING, dependency_clear_ms(core, service));
+        move_set_phase(core, s, PHASE_CLEARING, dependency_clear_ms(core, service));
 }
 
 void move_begin(struct core *core, int32_t service, int32_t target, enum rule cause,
@@ -185,8 +176,8 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
         if (s->from == NONE)
             instances_note_placement(core, service, effects);
     } else if (service_settings(s)->before_timeout_ms > 0 && target != NONE) {
-        phase_set(core, s, PHASE_PREPARING,
-                  (int64_t)service_settings(s)->before_timeout_ms + ORDER_SLACK_MS);
+        move_set_phase(core, s, PHASE_PREPARING,
+                       (int64_t)service_settings(s)->before_timeout_ms + ORDER_SLACK_MS);
     } else {
         begin_clear(core, service, effects);
     }
@@ -249,11 +240,13 @@ static void stop_failed(struct core *core, int32_t service, const char *why,
     move_date(core, s); /* the next try has to wait */
     move_look_around(core, s->target);
     s->target = NONE;
-    phase_set(core, s, PHASE_STEADY, NEVER_MS);
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
                 core_node_of(core, s->from)->name, why);
     journal_identify(effects, RULE_STOP_FAILED, "", "");
+    if (planned_move_is_blocked_by(core, service))
+        move_cancel_group(core, service, effects);
 }
 
 static void stop_unconfirmed(struct core *core, int32_t service, const char *why,
@@ -269,11 +262,11 @@ static void stop_unconfirmed(struct core *core, int32_t service, const char *why
     } else if (core_service_more(core, s)->is_isolated) {
         stop_assumed(core, service, effects);
     } else if (s->phase == PHASE_STOPPING && move_can_isolate(core, s)) {
-        phase_set(core, s, PHASE_ISOLATING, NEVER_MS);
+        move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
         isolation_begin(core, service, why, effects);
     } else if (fence_is_worth(core, s)) {
         core->is_fence_stale = true;
-        phase_set(core, s, PHASE_FENCING, NEVER_MS);
+        move_set_phase(core, s, PHASE_FENCING, NEVER_MS);
         journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
                     "may still run on %s (%s), which has to be switched off first",
                     core_node_of(core, s->from)->name, why);
@@ -291,10 +284,7 @@ static void hook_refused(struct core *core, int32_t service, const char *why,
                 "not moved to %s (rule %d, %s): %s", core_node_of(core, s->target)->name, RULE_HOOK,
                 rule_name(RULE_HOOK), why);
     journal_identify(effects, RULE_HOOK, "", core_node_of(core, s->target)->name);
-    core_change_member(core, core_member(core, s->target))->avoid_until_ms = core->at_ms + AVOID_MS;
-    move_look_around(core, s->target);
-    s->target = NONE;
-    phase_set(core, s, PHASE_STEADY, NEVER_MS);
+    move_cancel(core, s);
 }
 
 /* ---------------------------------------------------------------- phase by phase */
@@ -365,7 +355,7 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
         return true;
     }
     if (s->target == NONE)
-        phase_set(core, s, PHASE_STEADY, NEVER_MS);
+        move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
     else if (move_is_old_node_back(core, s))
         begin_stop(core, service, effects);
     else if (scores_forbid(core, s->target, why))
@@ -373,7 +363,7 @@ static bool advance_releasing(struct core *core, int32_t service, struct effects
     else if (move_compare_begin(core, service))
         return true;
     else if (role_lease_of(core, s) != NULL)
-        phase_set(core, s, PHASE_ARMING, ROLE_ARM_MS);
+        move_set_phase(core, s, PHASE_ARMING, ROLE_ARM_MS);
     else if (move_takes_vips_first(core, s))
         begin_acquire(core, s, PHASE_ACQUIRING_FIRST);
     else
@@ -428,7 +418,7 @@ static void begin_verify(struct core *core, int32_t service, struct effects *eff
         end_move(core, service, effects);
         return;
     }
-    phase_set(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
+    move_set_phase(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
     verdict_ask(core, core_member(core, s->target)->checks, effects);
 }
 
@@ -469,7 +459,7 @@ static bool advance_hook(struct core *core, struct service *s)
     if (core_service_more(core, s)->after_order != 0 &&
         core_member(core, s->target)->verdict != STATE_CRITICAL)
         return false;
-    phase_set(core, s, PHASE_STEADY, NEVER_MS);
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
     return true;
 }
 

@@ -1,8 +1,11 @@
 #include "orchestrator/core/recovery/move_place.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -24,6 +27,42 @@ void move_set_active(struct core *core, struct service *s, int32_t member)
     for (int i = 0; i < 2; i++)
         if (members[i] != NONE) /* what is not active does not count as failed */
             common_cause_changed(core, members[i], falls_ms[i]);
+}
+
+void move_set_phase(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
+{
+    if (phase == PHASE_STEADY)
+        scores_accept_loss(core, s, NONE);
+    s->phase = (uint8_t)phase;
+    s->since_ms = core->at_ms;
+    s->deadline_ms = limit_ms == NEVER_MS ? NEVER_MS : core->at_ms + limit_ms;
+}
+
+void move_cancel(struct core *core, struct service *s)
+{
+    if (s->target != NONE)
+        core_change_member(core, core_member(core, s->target))->avoid_until_ms =
+            core->at_ms + AVOID_MS;
+    move_look_around(core, s->target);
+    s->target = NONE;
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
+}
+
+void move_cancel_group(struct core *core, int32_t follower, struct effects *effects)
+{
+    int32_t head = dependency_head(core, follower);
+    struct service *h = core_service(core, head);
+    journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, service_name(h),
+                "not moved (rule %d): %s belongs with it, and could not be stopped", RULE_TOGETHER,
+                service_name(core_service(core, follower)));
+    journal_identify(effects, RULE_TOGETHER, "", "");
+    move_date(core, h); /* The next automatic try has to wait. */
+    move_cancel(core, h);
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
+        if (core_service(core, i)->phase == PHASE_CLEARING &&
+            core_service(core, i)->cause == RULE_ORDERED)
+            move_cancel(core, core_service(core, i));
+    stale_services(core);
 }
 
 void move_forget_better(struct core *core, struct service *s)

@@ -26,6 +26,25 @@ static bool has_to_stop(const struct core *core, int32_t service)
     return restart_order_find_waiting(core, service) != NONE;
 }
 
+/* Is it where the one is that it belongs together with, as far as that is anywhere? */
+static bool is_with_head(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service);
+    const struct service *h = core_service(core, head);
+    return h->phase != PHASE_STEADY || h->active == NONE ||
+           core_member(core, h->active)->node ==
+               core_member(core, core_service(core, service)->active)->node;
+}
+
+/* Within a group, a required service is of no use on the node that the others have left. */
+static bool is_provided(const struct core *core, int32_t service, int32_t required)
+{
+    return dependency_is_up(core, required) &&
+           (core->rules < RULES_HEALTH || core_service(core, required)->active == NONE ||
+            dependency_head(core, required) != dependency_head(core, service) ||
+            is_with_head(core, required));
+}
+
 /* Returns false if the service cannot be started where a restart has stopped it. */
 static bool decide_resume(const struct core *core, int32_t service, struct rule_trace *trace,
                           struct decision *d)
@@ -62,7 +81,7 @@ bool decide_order(const struct core *core, int32_t service, struct rule_trace *t
         const struct service *other = core_service(core, i);
         bool is_moved = other->phase == PHASE_CLEARING && pause_of(core, service) == NULL;
         bool is_restarted = restart_order_holds_starts(core, i);
-        if (s->active == NONE && (is_restarted || !dependency_is_up(core, i))) {
+        if (s->active == NONE && (is_restarted || !is_provided(core, service, i))) {
             rule_decide(d, trace, RULE_ORDERED, "it requires %s, which %s", service_name(other),
                         is_restarted            ? _("is being restarted")
                         : other->active == NONE ? _("has no active member")
@@ -148,16 +167,6 @@ bool decide_part(const struct core *core, int32_t service, struct rule_trace *tr
     if (decide_can_leave(core, service, trace, d) && decide_is_automatic(core, service, trace, d))
         decide_move(core, trace, d, RULE_TOGETHER, best, text);
     return true;
-}
-
-/* Is it where the one is that it belongs together with, as far as that is anywhere? */
-static bool is_with_head(const struct core *core, int32_t service)
-{
-    int32_t head = dependency_head(core, service);
-    const struct service *h = core_service(core, head);
-    return h->phase != PHASE_STEADY || h->active == NONE ||
-           core_member(core, h->active)->node ==
-               core_member(core, core_service(core, service)->active)->node;
 }
 
 bool decide_ties_are_met(const struct core *core, int32_t service)

@@ -150,6 +150,18 @@ bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum
            (is_returning(vip, vip->holder, trace, d) || holds(core, vip, cause, trace, d));
 }
 
+bool planned_move_is_blocked_by(const struct core *core, int32_t follower)
+{
+    int32_t head = dependency_head(core, follower);
+    const struct service *s = core_service(core, follower), *h = core_service(core, head);
+    int32_t node = core_member(core, s->from)->node;
+    return core->rules >= RULES_HEALTH && s->cause == RULE_ORDERED && h->phase == PHASE_CLEARING &&
+           !h->is_stop_failed && h->from != NONE && core_member(core, h->from)->node == node &&
+           !core_node(core, node)->in_maintenance &&
+           is_optional(core, head, node, (enum rule)h->cause) &&
+           is_optional(core, follower, node, (enum rule)h->cause);
+}
+
 static void set_origin(struct vip *vip, int32_t node, bool is_drained)
 {
     vip->provider.origin = node;

@@ -21,6 +21,10 @@ bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum
 bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t from, int32_t to,
                               enum rule cause, struct rule_trace *trace, struct decision *d);
 
+/* Should the group stay, because this follower could not be stopped? A drain goes on, because the
+ * services that were stopped for it could not be started there again. */
+bool planned_move_is_blocked_by(const struct core *core, int32_t follower);
+
 /* These remember the way back when a move begins. */
 void planned_move_note(struct core *core, int32_t service, enum rule cause);
 void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule cause);
