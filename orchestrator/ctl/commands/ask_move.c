@@ -108,6 +108,8 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
             printf("%s is active on %s, after %.1f s\n", move->service,
                    active[0] != '\0' ? active : "no node",
                    (double)(now_mono_ms() - start_ms) / 1000);
+        if (is_over && !has_moved && !ctl->is_json)
+            puts("The move has failed; 'ephorctl journal' shows why.");
         json_decref(status);
         if (is_over)
             return has_moved ? CTL_OK : CTL_FAILED;
