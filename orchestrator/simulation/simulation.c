@@ -45,6 +45,8 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
             simulation_take(p, (struct fact){.kind = FACT_OPINIONS,
                                              .at_ms = at_ms,
                                              .opinions = {seat, core->policy_index, &change, 1}});
+    if (state == STATE_UNKNOWN) /* A census counts only results. */
+        return;
     struct census_change census = {
         .check = (uint32_t)check,
         .watchers = core_check_more(core, core_check(core, check))->census.watchers};
