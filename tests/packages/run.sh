@@ -209,7 +209,7 @@ add_first_release() { # DIR
 }
 
 test_lab() {
-    local names=(setup_guards between_packages)
+    local names=(setup_guards_a_service between_packages)
     use_fresh_root fresh
     if [ "$suite" = bookworm ]; then
         (add_first_release "$root")
