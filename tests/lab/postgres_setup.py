@@ -39,9 +39,9 @@ class Servers:
         return str(self.lab.lab("on", n, f"{pg_bin()}/psql", "-XAtq", f"host=/run/node/data port={PORT} user=postgres",
                                 *(f"--command={statement}" for statement in statements))).strip()
 
-    def await_standbys(self, count: int) -> None:
+    def await_standbys(self, count: int, primary: int = 1) -> None:
         wait_for(f"{count} standbys",
-                 lambda: self.sql(1, "SELECT count(replay_lsn) FROM pg_stat_replication") == str(count))
+                 lambda: self.sql(primary, "SELECT count(replay_lsn) FROM pg_stat_replication") == str(count))
 
     def configure(self, n: int, setting: str) -> None:
         self.sql(n, f"ALTER SYSTEM SET {setting}", "SELECT pg_reload_conf()")
@@ -141,7 +141,9 @@ def setup_guards_postgres_and_updates_its_script(lab: Any) -> None:
     s.expect(0, "unchanged", *CHECK, "--ensure")
     wait_until_whole(lab, 1)
     kill(lab, 1, "postgres")
-    wait_until_whole(lab, moved_from(lab, 1))
+    primary = moved_from(lab, 1)
+    wait_until_whole(lab, primary)
+    s.await_standbys(2, primary)
     claim(not is_reported(), "the current script is outdated")
 
     s.put_script(1, released("f786163") + edit)

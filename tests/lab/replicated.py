@@ -276,7 +276,8 @@ cd /
 run() {
     program=$1
     shift
-    setpriv --reuid postgres --regid postgres --clear-groups "$bindir/$program" -D "$data" "$@" >>"$data.out" 2>&1
+    HOME=/run/node/data setpriv --reuid postgres --regid postgres --clear-groups \
+        "$bindir/$program" -D "$data" "$@" >>"$data.out" 2>&1
 }
 case $1 in
 start) run pg_ctl status || run pg_ctl -l "$data.log" start ;;
