@@ -316,6 +316,7 @@ TEST(a_group_stays_if_a_follower_cannot_be_stopped_for_a_planned_move, .rows = 2
     carry_out();
     for (int32_t i = 0; i < 3; i++)
         ck_assert_str_eq(place(i), "n1");
+    ck_assert(core_is_fit(b.core, service(DB)->member_first + 1, NULL));
 }
 
 TEST(a_follower_does_not_start_without_one_that_was_left_behind)

@@ -57,6 +57,9 @@ void move_cancel_group(struct core *core, int32_t follower, struct effects *effe
                 service_name(core_service(core, follower)));
     journal_identify(effects, RULE_TOGETHER, "", "");
     move_date(core, h); /* The next automatic try has to wait. */
+    /* Nothing repeats a requested move, so its target need not be avoided. */
+    if (h->cause == RULE_OPERATOR)
+        h->target = NONE;
     move_cancel(core, h);
     for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
         if (core_service(core, i)->phase == PHASE_CLEARING &&

@@ -11,8 +11,7 @@ void move_set_active(struct core *core, struct service *s, int32_t member);
 void move_forget_better(struct core *core, struct service *s);
 void move_set_phase(struct core *core, struct service *s, enum phase phase, int64_t limit_ms);
 
-/* The service, or the group of this follower, stays where it is. The target is avoided for a while.
- */
+/* The service, or the group of this follower, stays where it is. */
 void move_cancel(struct core *core, struct service *s);
 void move_cancel_group(struct core *core, int32_t follower, struct effects *effects);
 
