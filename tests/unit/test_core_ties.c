@@ -319,6 +319,52 @@ TEST(a_group_stays_if_a_follower_cannot_be_stopped_for_a_planned_move, .rows = 2
     ck_assert(core_is_fit(b.core, service(DB)->member_first + 1, NULL));
 }
 
+TEST(a_planned_move_waits_for_the_stops_of_a_whole_chain)
+{
+    open_chain();
+    uint32_t stop_ms = service_settings(service(WEB))->stop_timeout_ms;
+    bench_ask(&b, VERB_FAILOVER, "db", "n2");
+    bench_wait(&b, stop_ms);
+    bench_done(&b, ORDER_STOP, "n1");
+    bench_done(&b, ORDER_RELEASE, "n1");
+    bench_wait(&b, stop_ms);
+    ck_assert_int_eq(service(DB)->phase, PHASE_CLEARING);
+    bench_wait(&b, ORDER_SLACK_MS);
+    carry_out();
+    for (int32_t i = 0; i < 3; i++)
+        ck_assert_str_eq(place(i), "n1");
+}
+
+/* Returns the seconds until the next failback begins, which the stop of files then cancels. */
+static int cancel_next_failback(void)
+{
+    int seconds = 0;
+    for (; service(DB)->phase == PHASE_STEADY && seconds < 7200; seconds++)
+        bench_wait(&b, 1000);
+    ck_assert_int_eq(service(DB)->cause, RULE_FAILBACK);
+    unstoppable = FILES;
+    carry_out();
+    unstoppable = NONE;
+    ck_assert_str_eq(place(WEB), "n2");
+    return seconds;
+}
+
+TEST(a_cancelled_failback_is_repeated_ever_later_and_delays_no_failover)
+{
+    open_chain();
+    bench_ask(&b, VERB_FAILOVER, "db", "n2");
+    carry_out();
+    service(DB)->failback_auto = true;
+    bench_say(&b, 1, 5, STATE_CRITICAL);
+    cancel_next_failback();
+    ck_assert_int_eq(cancel_next_failback(), 60);
+    ck_assert_int_eq(cancel_next_failback(), 120);
+    bench_say(&b, 1, 4, STATE_CRITICAL);
+    carry_out();
+    for (int32_t i = 0; i < 3; i++)
+        ck_assert_str_eq(place(i), "n1");
+}
+
 TEST(a_follower_does_not_start_without_one_that_was_left_behind)
 {
     open_chain();

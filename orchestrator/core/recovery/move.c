@@ -509,6 +509,10 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
         }
         return is_over;
     case PHASE_CLEARING:
+        if (is_over && planned_move_awaits_stop(core, service)) {
+            s->deadline_ms = core->at_ms + CLEAR_SLACK_MS;
+            return false;
+        }
         if (s->cause == RULE_RESTART_FIRST ? restart_order_waits(core, service, &s->deadline_ms)
                                            : !is_over && !dependency_is_cleared(core, service))
             return false;

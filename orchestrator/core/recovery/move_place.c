@@ -4,6 +4,7 @@
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/scores.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/instances.h"
@@ -56,10 +57,11 @@ void move_cancel_group(struct core *core, int32_t follower, struct effects *effe
                 "not moved (rule %d): %s belongs with it, and could not be stopped", RULE_TOGETHER,
                 service_name(core_service(core, follower)));
     journal_identify(effects, RULE_TOGETHER, "", "");
-    move_date(core, h); /* The next automatic try has to wait. */
-    /* Nothing repeats a requested move, so its target need not be avoided. */
-    if (h->cause == RULE_OPERATOR)
-        h->target = NONE;
+    /* A failover may need this move of the budget, and the target, which is not to blame. */
+    if (h->cause == RULE_FAILBACK || h->cause == RULE_BETTER_MEMBER)
+        budget_refund(&core_change_service(core, h)->moves);
+    move_look_around(core, h->target);
+    h->target = NONE;
     move_cancel(core, h);
     for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
         if (core_service(core, i)->phase == PHASE_CLEARING &&

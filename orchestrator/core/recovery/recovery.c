@@ -152,7 +152,8 @@ static bool advance_steady(struct core *core, int32_t service, struct effects *e
     }
     if (s->active == NONE)
         return false;
-    if (d.rule == RULE_HEALTHY || d.rule == RULE_FAILBACK_MANUAL)
+    if ((d.rule == RULE_HEALTHY || d.rule == RULE_FAILBACK_MANUAL) &&
+        !planned_move_was_blocked_by(core, service))
         unconfirmed_stop_forget_failures(core, core_member(core, s->active));
     bool grants = false;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {

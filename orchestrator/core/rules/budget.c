@@ -11,6 +11,14 @@ void budget_spend(struct budget *budget, int64_t at_ms)
         budget->count++;
 }
 
+void budget_refund(struct budget *budget)
+{
+    if (budget->count == 0)
+        return;
+    memmove(&budget->at_ms[0], &budget->at_ms[1], sizeof(budget->at_ms) - sizeof(int64_t));
+    budget->at_ms[--budget->count] = 0;
+}
+
 uint32_t budget_used(const struct budget *budget, int64_t at_ms, int64_t window_ms)
 {
     uint32_t used = 0;

@@ -5,6 +5,7 @@
 #include "orchestrator/core/core.h"
 
 void budget_spend(struct budget *budget, int64_t at_ms);
+void budget_refund(struct budget *budget); /* It forgets the newest time. */
 
 /* How many were spent in the window that ends at at_ms. */
 uint32_t budget_used(const struct budget *budget, int64_t at_ms, int64_t window_ms);

@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -118,6 +119,36 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
     return true;
 }
 
+bool planned_move_was_blocked_by(const struct core *core, int32_t follower)
+{
+    const struct service *s = core_service(core, follower);
+    return core->rules >= RULES_HEALTH && s->cause == RULE_ORDERED && s->active != NONE &&
+           s->from == s->active && dependency_head(core, follower) != follower &&
+           core_member_more(core, core_member(core, s->active))->failed_stops > 0;
+}
+
+/* Each attempt interrupts the followers that do stop. */
+static bool backs_off(const struct core *core, int32_t head, struct rule_trace *trace,
+                      struct decision *d)
+{
+    char wait[32];
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;) {
+        if (!planned_move_was_blocked_by(core, i))
+            continue;
+        const struct service *s = core_service(core, i);
+        int64_t retry_ms = core_service_more(core, s)->moved_ms +
+                           unconfirmed_stop_delay_ms(core, core_member(core, s->active), RETRY_MS);
+        if (core->at_ms >= retry_ms)
+            continue;
+        rule_wake(d, retry_ms);
+        rule_decide(d, trace, RULE_TOGETHER,
+                    "the last stop of %s failed; the next try to move is in %s", service_name(s),
+                    rule_time_left(core, trace, retry_ms, wait));
+        return true;
+    }
+    return false;
+}
+
 bool planned_move_waits(const struct core *core, int32_t service, int32_t target, enum rule cause,
                         struct rule_trace *trace, struct decision *d)
 {
@@ -128,6 +159,8 @@ bool planned_move_waits(const struct core *core, int32_t service, int32_t target
     /* Followers that have not arrived yet fail their checks. */
     bool may_stay = cause != RULE_OPERATOR && is_optional(core, service, node, cause);
     bool may_all_stay = find_origin(core, service, cause) != NONE;
+    if (may_stay && cause != RULE_DRAIN && backs_off(core, service, trace, d))
+        return true;
     for (int32_t i = service; i != NONE && may_all_stay && target != NONE;
          i = next_service(core, service, i))
         if (planned_move_lacks_route(core, i, node, core_member(core, target)->node, cause, trace,
@@ -160,6 +193,17 @@ bool planned_move_is_blocked_by(const struct core *core, int32_t follower)
            !core_node(core, node)->in_maintenance &&
            is_optional(core, head, node, (enum rule)h->cause) &&
            is_optional(core, follower, node, (enum rule)h->cause);
+}
+
+bool planned_move_awaits_stop(const struct core *core, int32_t service)
+{
+    for (int32_t i = NONE; (i = dependency_next_user(core, service, i)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        if ((s->phase == PHASE_CLEARING || s->phase == PHASE_STOPPING) && s->from != NONE &&
+            planned_move_is_blocked_by(core, i))
+            return true;
+    }
+    return false;
 }
 
 static void set_origin(struct vip *vip, int32_t node, bool is_drained)

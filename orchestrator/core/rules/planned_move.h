@@ -25,6 +25,12 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
  * services that were stopped for it could not be started there again. */
 bool planned_move_is_blocked_by(const struct core *core, int32_t follower);
 
+/* Did its last stop fail? Then the next automatic move waits, however well the follower works. */
+bool planned_move_was_blocked_by(const struct core *core, int32_t follower);
+
+/* Is a stop still open that would cancel the move of this service if it failed? */
+bool planned_move_awaits_stop(const struct core *core, int32_t service);
+
 /* These remember the way back when a move begins. */
 void planned_move_note(struct core *core, int32_t service, enum rule cause);
 void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule cause);
