@@ -32,11 +32,11 @@ def profile_of(lab: Lab) -> Any:
     return status_of(lab)["cluster"]["profile"]
 
 
-def lease_ms(lab: Lab, n: int) -> int:
-    """What the kernel of the node was given last; 0: it has no lease."""
+def lease_ms(lab: Lab, n: int, field: str = "timeout") -> int:
+    """The timeout with which the node added its lease, or 0. Renewals by packet change only the field "expires"."""
     done = subprocess.run(["ip", "netns", "exec", lab.ns(f"n{n}"), "nft", "list", "set", "inet", "ephor1", "alive4"],
                           capture_output=True, text=True, check=False)
-    found = re.search(rf"{re.escape(VIP)} timeout (?:(\d+)m(?!s))?(?:(\d+)s)?(?:(\d+)ms)?", done.stdout)
+    found = re.search(rf"{re.escape(VIP)} [^,]*?{field} (?:(\d+)m(?!s))?(?:(\d+)s)?(?:(\d+)ms)?", done.stdout)
     return sum(int(n) * unit for n, unit in zip(found.groups(0), (60000, 1000, 1))) if found else 0
 
 
@@ -46,7 +46,7 @@ def await_short_lease(lab: Lab, *nodes: int) -> None:
 
     def look() -> bool:
         nonlocal long_at
-        if not any(0 < lease_ms(lab, n) <= 200 for n in nodes):
+        if not any(0 < lease_ms(lab, n, "expires") <= 200 for n in nodes):
             long_at = time.monotonic()
         return time.monotonic() - long_at > DEFAULT_LEASE_S
     wait_for(f"one of the nodes {nodes} has had short leases for a second", look, 90, 0.2)
