@@ -60,7 +60,9 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if last == "cached" and self.headers["Cache-Control"] == "no-cache":
             last = "500"
-        if last != "closes":
+        if last == "short":
+            self.wfile.write(b"HTTP/1.0 200 Text\r\nContent-Length: 9\r\n\r\n[]")
+        elif last != "closes":
             self.reply(*((last, f"denied for {login}", query) if last.isdigit() else (200, "[]")))
 
     do_POST = do_PUT = do_DELETE = do_GET
@@ -94,6 +96,7 @@ def test_a_check_judges_only_the_server(daemon):
     for state, text, url in (
             (OK, "HTTP 200", "http://shop.test/"), (OK, "certificate=", "https://shop.test/"),
             (CRITICAL, "HTTP 503", "http://shop.test/503"), (CRITICAL, "(closed)", "http://shop.test/closes"),
+            (CRITICAL, "(closed)", "https://shop.test/short"), (CRITICAL, "(closed)", "https://shop.test/closes"),
             (CRITICAL, "(certificate)", "https://other.test/"), (UNKNOWN, "must allow CONNECT", "https://403.test/"),
             (UNKNOWN, "user or password", "https://407.test/"), (UNKNOWN, "cannot reach", "http://503.test/"),
             (UNKNOWN, "through the proxy", "https://closes.test/")):

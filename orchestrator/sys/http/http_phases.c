@@ -60,6 +60,10 @@ static void on_tls(const SSL *ssl, int what, int value)
     if (phases != NULL && what == SSL_CB_WRITE_ALERT &&
         (value & 0xff) == SSL_AD_CERTIFICATE_EXPIRED)
         note_certificate(phases, ssl);
+    /* Simple servers end a body by closing without close_notify. Browsers and libcurl 7 accept
+     * that. A body that is shorter than its length or its chunks remains an error. */
+    if (what == SSL_CB_HANDSHAKE_DONE)
+        SSL_set_options((SSL *)(uintptr_t)ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
 }
 
 static void forget_tls(struct http_phases *phases)
