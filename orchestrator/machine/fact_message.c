@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 enum { FACT_POLICY = 10, ADOPTED_POLICY = 1 }; /* numbers of fields */

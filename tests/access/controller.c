@@ -16,7 +16,8 @@
 #include <sys/syscall.h>
 #include <sys/un.h>
 
-enum { TIMERS_MAX = 256, TURNS = 6, CONTROL_FD = 900, QUORUM_FD, BEGIN_S = 20000 * 86400 };
+enum { TIMERS_MAX = 256, CONTROL_FD = 900, QUORUM_FD, BEGIN_S = 20000 * 86400 };
+enum { TURNS = 64 }; /* libmicrohttpd 1.0 reads the end of a long header in small steps. */
 
 struct test_controller controller;
 static struct supervisor supervisor = {.conf_path = "", .checkers = 1};

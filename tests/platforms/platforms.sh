@@ -33,7 +33,9 @@ test_debian() { # SUITE DIR
     debootstrap --variant=minbase "$1" "$2"
     cp -L /etc/resolv.conf "$2/etc/resolv.conf"
     copy_checkout "$2/ephor"
-    run_in "$2" ./quickstart test
+    # Behind a proxy with its own CA, npm has to trust what it trusts on this machine.
+    [ -z "${NODE_EXTRA_CA_CERTS:-}" ] || cp -L "$NODE_EXTRA_CA_CERTS" "$2/etc/npm-ca.pem"
+    run_in "$2" ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem} ./quickstart test
 }
 
 # Its commands to install Ephor, for somebody who is root and says yes.

@@ -124,7 +124,8 @@ class Mail(socketserver.StreamRequestHandler):
             if not line:
                 raise ConnectionAbortedError
             text += line
-        mail: Any = email.message_from_bytes(text, policy=email.policy.default)
+        policy: Any = email.policy.default  # The versions of mypy disagree about its type.
+        mail: Any = email.message_from_bytes(text, policy=policy)
         self.server.messages.append(Message(time.monotonic(), "mail", str(mail["Subject"]), mail.get_content()))
 
 

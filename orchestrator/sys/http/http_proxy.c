@@ -133,7 +133,8 @@ static void mask_password(const struct http_proxy *proxy)
     const char *password = colon == NULL ? proxy->login : colon + 1;
     mask_add(proxy->login, strlen(proxy->login));
     mask_add(password, strlen(password));
-    mask_add(decoded, escapes_decode(ESCAPES_URL, password, strlen(password), decoded, NULL));
+    size_t size = escapes_decode(ESCAPES_URL, password, strlen(password), decoded, NULL);
+    mask_add(decoded, size);
 }
 
 int http_proxy_choose(const char *url, bool is_required, struct http_proxy *proxy, struct errbuf *e)
