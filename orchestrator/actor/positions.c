@@ -51,6 +51,7 @@ struct position_reader { /* of one service */
     uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
     int64_t reported_ms;
     bool repeats; /* the next round is reported, too: the core compares consecutive reports */
+    bool is_hurried;
 };
 
 /* ---------------------------------------------------------------- reports */
@@ -260,6 +261,7 @@ static void begin_round(struct position_reader *reader, uint64_t order)
     reader->order = order;
     reader->begun_ms = now_mono_ms();
     reader->open = reader->count;
+    reader->is_hurried = false;
     for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
         struct actor_node *node = actor_find_node(reader->actor, s->node);
         if (node == NULL) {
@@ -281,6 +283,17 @@ static uint64_t pending_order_of(const struct position_reader *reader)
     return 0;
 }
 
+/* A controller that was cut off may lead at any moment, and could not replace a primary that it has
+ * never read. A leader keeps its pace, because its reports compare consecutive rounds. */
+void positions_hurry(struct actor *actor, const char *node)
+{
+    for (size_t n = 0; n < actor->reader_count && !actor->is_leading; n++) {
+        struct position_reader *reader = &actor->readers[n];
+        for (size_t i = 0; i < reader->count; i++)
+            reader->is_hurried |= strcmp(reader->sources[i].node, node) == 0;
+    }
+}
+
 void positions_run(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
@@ -289,7 +302,8 @@ void positions_run(struct actor *actor)
         uint64_t order = actor_may_act(actor) ? pending_order_of(reader) : 0;
         int64_t due_ms = order != 0 ? reader->ended_ms + AGAIN_MS
                                     : reader->begun_ms + reader->settings->interval_ms;
-        if ((order != 0 && order != reader->order) || (reader->open == 0 && now_ms >= due_ms))
+        if ((order != 0 && order != reader->order) ||
+            (reader->open == 0 && (now_ms >= due_ms || reader->is_hurried)))
             begin_round(reader, order);
     }
 }

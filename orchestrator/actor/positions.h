@@ -9,6 +9,9 @@ struct actor;
 void positions_adopt(struct actor *actor);
 void positions_close(struct actor *actor);
 
+/* The node has become reachable. */
+void positions_hurry(struct actor *actor, const char *node);
+
 /* Begin and report what is due. */
 void positions_run(struct actor *actor);
 

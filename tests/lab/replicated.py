@@ -238,6 +238,25 @@ def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
     lab.cluster.service_is("n3")
 
 
+@replicated(80, 'interval = "10m"; max_lag = 10;', controllers=3)
+def a_controller_reads_positions_as_soon_as_it_has_logged_in(lab):
+    def count_readings():
+        return os.path.getsize(lab.path("n1", "readings"))
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+    set_positions(lab, "primary 100", "standby 100", "standby 100")
+    lab.cluster.form()
+    lab.cluster.service_is("n1", PATIENCE)
+    followers = [c for c in lab.cluster.all if not c.leads()]
+    lab.lab("cut", 3)
+    for controller in followers:
+        controller.in_log("n3 is unreachable over SSH")
+    before = count_readings()
+    lab.lab("heal", 3)
+    wait_for("both followers read again", lambda: count_readings() >= before + 2, PATIENCE)
+
+
 # ---------------------------------------------------------------- PostgreSQL
 
 PG_DATA = "/run/node/data/pg"
