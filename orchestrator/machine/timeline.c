@@ -66,19 +66,30 @@ int64_t timeline_next_downtime_ms(const struct notifications *notifications, int
     return notifications_next_change_ms(notifications, wall_ms, wall_ms);
 }
 
-int64_t timeline_lease_ms(const struct core *core, int32_t service)
+static int64_t find_shortest_lease_ms(const struct core *core, int32_t service,
+                                      bool trusts_promises)
 {
     const struct service *s = core_service(core, service);
     int64_t shortest_ms = 0;
     for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
         int64_t lease_ms = vip_lease_ms(core_vip(core, i));
-        if (partners_would_keep(core, core_vip(core, i)) ||
+        if ((trusts_promises && partners_would_keep(core, core_vip(core, i))) ||
             site_vip_is_unused(core, core_vip(core, i)))
             continue;
         if (lease_ms > 0 && (shortest_ms == 0 || lease_ms < shortest_ms))
             shortest_ms = lease_ms;
     }
     return shortest_ms;
+}
+
+int64_t timeline_lease_ms(const struct core *core, int32_t service)
+{
+    return find_shortest_lease_ms(core, service, true);
+}
+
+int64_t timeline_unpromised_lease_ms(const struct core *core, int32_t service)
+{
+    return find_shortest_lease_ms(core, service, false);
 }
 
 /* ---------------------------------------------------------------- changes of services */

@@ -70,6 +70,9 @@ bool timeline_is_planned(const struct machine *machine, struct object object, in
 /* The shortest lease of the service's addresses. Returns 0 if none ends without a leader. */
 int64_t timeline_lease_ms(const struct core *core, int32_t service);
 
+/* The same, if no promises extend it. */
+int64_t timeline_unpromised_lease_ms(const struct core *core, int32_t service);
+
 /* The first beginning or end of a downtime after that time. Returns NEVER_MS if there is none. */
 int64_t timeline_next_downtime_ms(const struct notifications *notifications, int64_t wall_ms);
 

@@ -675,6 +675,12 @@ TEST(an_incident_includes_the_time_without_a_leader)
     elect(1, lost_ms);
     break_web_for(1000);
     assert_one_incident(MINUTE_MS - LEASE_MS + 1000);
+    struct vip *vip = core_vip(play.feed.machine.core, 0);
+    vip->promises = PROMISES_USED; /* The other node has returned since. */
+    vip->partners[0] = 1;
+    vip->partner_count = 1;
+    ck_assert_int_eq(timeline_lease_ms(play.feed.machine.core, 0), 0);
+    assert_one_incident(MINUTE_MS - LEASE_MS + 1000);
 }
 
 /* ---------------------------------------------------------------- forecasts */

@@ -168,6 +168,7 @@ static void begin(struct incidents *all, int32_t service, const struct clues *cl
     if (incident == NULL || incident->number != line->index)
         incident = add(all, service, is_same_entry(clues->cause, line) ? clues->cause : line);
     incident->over_wall_ms = 0;
+    incident->is_outage |= line->severity == SEVERITY_ERROR;
     if (is_same_entry(clues->decision, line))
         follow(incident, clues->decision);
     if (is_same_entry(clues->moved, line))
@@ -200,7 +201,7 @@ static void read_recorded(struct incidents *all, const struct view *view, int32_
 }
 
 /* Nothing is written without a leader, so the journal learns of an expired lease only after the
- * election. */
+ * election. That promises work today does not show that they did before an outage. */
 static void date_back(struct incidents *all, const struct core *core,
                       const struct timeline_event *election)
 {
@@ -212,7 +213,8 @@ static void date_back(struct incidents *all, const struct core *core,
         for (const struct incident *other = all->list; other < i; other++)
             is_first &=
                 other->service != i->service || other->over_wall_ms <= election->led_until_wall_ms;
-        int64_t lease_ms = timeline_lease_ms(core, i->service);
+        int64_t lease_ms = i->is_outage ? timeline_unpromised_lease_ms(core, i->service)
+                                        : timeline_lease_ms(core, i->service);
         int64_t lost_ms = election->led_until_wall_ms +
                           (lease_ms > election->stop_lease_ms ? lease_ms : election->stop_lease_ms);
         if (!is_first || lease_ms == 0 || lost_ms >= election->wall_ms)

@@ -16,6 +16,7 @@ struct incident {
     int64_t seen_wall_ms, decided_wall_ms, over_wall_ms; /* 0: not (yet) */
     const char *object, *cause, *end;                    /* borrowed from the lines */
     int64_t last_wall_ms;                                /* of its newest line */
+    bool is_outage;                                      /* It began with no client being served. */
     bool is_moving; /* Ephor has decided about the whole service, and has not finished. */
 };
 
