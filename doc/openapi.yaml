@@ -791,6 +791,7 @@ components:
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}
         attention: {type: string, description: 'Author, end and reason of the acknowledgement or downtime'}
+        attention_object: {type: string, description: 'The object for which that was set; missing if there is none'}
         vips: {type: array, items: {$ref: '#/components/schemas/Vip'}}
         members: {type: array, items: {$ref: '#/components/schemas/Member'}}
     Source:
@@ -838,6 +839,7 @@ components:
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}
         attention: {type: string, description: 'Author, end and reason of the acknowledgement or downtime'}
+        attention_object: {type: string, description: 'The object for which that was set; missing if there is none'}
         parents: {type: array, items: {type: string}}
         holding: {type: array, items: {type: string}, description: Addresses that it holds}
     Check:
@@ -863,6 +865,7 @@ components:
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}
         attention: {type: string, description: 'Author, end and reason of the acknowledgement or downtime'}
+        attention_object: {type: string, description: 'The object for which that was set; missing if there is none'}
         result_from: {type: string, description: 'The controller or observer that relayed the latest result; missing if it ran here'}
         placement: {type: object, required: [mode, runs_on, reason], description: 'Where the check runs; missing if there is only one machine', properties: {mode: {enum: [once, several, escalated, all, fixed]}, runs_on: {type: array, items: {type: string}}, reason: {type: string}}}
         opinions: {type: array, items: {type: object, required: [controller, state, cause, counts]}}

@@ -13,6 +13,17 @@ static const char *const group_titles[HELP_GROUPS] = {
     [HELP_TOOLS] = "Work with other tools",
 };
 
+static const struct {
+    int option;
+    const char *name, *risk;
+} risks[] = {
+    {OPTION_STOPPED, "  --stopped       ",
+     "you confirm that it no longer runs on its old node; if it does, it will run twice. Where "
+     "Ephor cannot stop it, --yes confirms that too"},
+    {OPTION_ACCEPT_LOSS, "  --accept-loss   ", "go on although writes of clients may be lost"},
+    {OPTION_OUTAGE, "  --allow-outage  ", "go on although a service cannot work without the node"},
+};
+
 /* An option in brackets stays on one line with its argument. */
 static int measure_word(const char *text)
 {
@@ -84,6 +95,18 @@ static void print_overview(void)
          "'ephorctl COMMAND --help' shows the arguments of a command; see ephorctl(8).");
 }
 
+static void print_risks(const struct subcommand *subcommand)
+{
+    const char *title = "\nUse with care:\n";
+    for (size_t i = 0; i < sizeof(risks) / sizeof(risks[0]); i++) {
+        if (!subcommand->takes[risks[i].option])
+            continue;
+        fputs(title, stdout);
+        title = "";
+        help_print_wrapped(stdout, risks[i].name, risks[i].risk, (int)strlen(risks[i].name));
+    }
+}
+
 void help_print(const struct subcommand *subcommand)
 {
     char prefix[HELP_COLUMNS];
@@ -100,6 +123,7 @@ void help_print(const struct subcommand *subcommand)
         help_print_wrapped(stdout, prefix, verb, 6);
     if (subcommand->run == run_setup)
         print_setup_options();
+    print_risks(subcommand);
     if (subcommand->takes[OPTION_ENSURE])
         puts("\nFor scripts: with --ensure it can be repeated, and prints changed or unchanged.");
     puts("\n'ephorctl --help' lists the general options; see also ephorctl(8).");

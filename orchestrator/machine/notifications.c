@@ -174,7 +174,8 @@ static void report_begin(const struct silence *silence, int64_t wall_ms, struct 
                 silence->reason);
     journal_reply(effects, true, "%s: %s %s; no notifications %s", silence->object,
                   kind_words[silence->kind], times,
-                  silence->kind == SILENCE_DOWNTIME ? "meanwhile" : "unless it gets worse");
+                  silence->kind == SILENCE_DOWNTIME ? "meanwhile, even if it causes an outage"
+                                                    : "unless it gets worse");
 }
 
 /* Returns the start or the end of a downtime, whichever follows after_ms. */

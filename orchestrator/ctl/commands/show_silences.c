@@ -90,13 +90,15 @@ static void print_commands(const json_t *status, const char *name, bool has_prob
         fputs("\nIt is ", stdout);
         out_line("%s", json_text(thing, "attention"));
     }
+    const char *silenced = json_text(thing, "attention_object");
+    silenced = silenced[0] == '\0' ? name : silenced;
     puts("\nWhat you can do:");
     if (json_flag(thing, "acknowledged"))
-        print_command("ack", name, " --off", "notify the recipients again");
+        print_command("ack", silenced, " --off", "notify the recipients again");
     else if (has_problem)
         print_command("ack", name, "", "you handle it: no further notifications");
     if (json_flag(thing, "downtime"))
-        print_command("downtime", name, " --off", "notify the recipients again");
+        print_command("downtime", silenced, " --off", "notify the recipients again");
     else
         print_command("downtime", name, " --for 2h", "you work on it: no notifications");
     print_command("history", name, "", "past states and actions");

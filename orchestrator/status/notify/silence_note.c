@@ -87,6 +87,8 @@ void notifications_write(struct jsonw *w, const struct view *view, const char *o
     jsonw_bool(w, "acknowledged", quiet == QUIET_ACKNOWLEDGED);
     jsonw_bool(w, "downtime", quiet == QUIET_DOWNTIME);
     jsonw_text(w, "attention", text);
+    if (silence != NULL)
+        jsonw_text(w, "attention_object", silence->object);
 }
 
 const char *silence_note_problem(const struct view *view, const struct problem *problem,
