@@ -51,11 +51,12 @@ struct controller_state {
     char frozen[TEXT_SIZE];     /* This is the text of its file "freeze", or "" without one. */
     uint8_t resolver;           /* This is the enum state of its name resolution. */
     char unresolved[TEXT_SIZE]; /* This name shows that state. */
-    /* The next four fields are set only in a copy for a simulation; see controllers_node. */
+    /* The next five fields are set only in a copy for a simulation; see controllers_node. */
     int32_t node;
     bool may_take_over; /* The tie-breaker of a pair lets it continue alone. */
     bool needs_fence;   /* That tie-breaker is a power-off. */
     bool uses_beacons;  /* It also notices the loss of a controller whose machine runs. */
+    bool lacks_gateway; /* The gateway does not answer, so it extends no lease while alone. */
     struct dissent dissent;
     uint8_t diagnosis; /* This is the last one in the journal. */
 };

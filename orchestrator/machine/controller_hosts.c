@@ -34,8 +34,10 @@ int32_t controller_hosts_find(const struct core *core, const Ephor__RollControll
 
 void controller_hosts_locate(struct core *copy, const Ephor__RollCluster *hosts)
 {
+    bool fails = hosts != NULL && hosts->tie_breaker_fails;
     for (uint32_t seat = 0; seat < CONTROLLERS_MAX; seat++) {
-        copy->controllers[seat].may_take_over = hosts != NULL && hosts->has_tie_breaker;
+        copy->controllers[seat].may_take_over = hosts != NULL && hosts->has_tie_breaker && !fails;
+        copy->controllers[seat].lacks_gateway = fails && !hosts->tie_breaker_fences;
         copy->controllers[seat].needs_fence = hosts != NULL && hosts->tie_breaker_fences;
         copy->controllers[seat].uses_beacons = hosts != NULL && hosts->uses_beacons;
     }

@@ -53,7 +53,8 @@ struct failure {
 #define FAILURE_SETTING_LIST(X)                                                                   \
     X(NONE, "", "")                                                                               \
     X(MEMBERS, "services.*.members", "add a member that fails independently")                     \
-    X(CONTROLLERS, "controllers", "run three or five controllers that fail independently")        \
+    X(CONTROLLERS, "controllers",                                                                 \
+      "run three or five controllers that fail independently, or two with a working tie-breaker") \
     X(CHECKS, "services.*.checks", "add a check with failover that enough controllers run")       \
     X(OUTSIDE_CHECK, "services.*.checks",                                                         \
       "add a check that runs on the controllers, such as icmp")                                   \

@@ -94,7 +94,9 @@ static uint32_t find_lost_half(const struct failure_world *w)
 bool failure_world_renews(const struct failure_world *w, const struct vip *vip)
 {
     const struct core *core = w->simulation.core;
-    if ((w->quorum_lost_by == 0 || find_lost_half(w) != 0) && vip->holder != NONE &&
+    uint32_t lost = w->quorum_lost_by == 0 ? 0 : find_lost_half(w);
+    bool is_kept = lost != 0 && !core->controllers[lost - 1].lacks_gateway;
+    if ((w->quorum_lost_by == 0 || is_kept) && vip->holder != NONE &&
         core_node(core, vip->holder)->reach != REACH_DOWN)
         return true;
     for (uint8_t i = 0; i < vip->partner_count; i++)

@@ -1,4 +1,5 @@
 """With the gateway, either machine of a pair serves when the other one does not."""
+import re
 import subprocess
 from typing import Any
 
@@ -85,3 +86,32 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)
     wait_for("c2 notifies the end", lambda: last_notice(lab, "c2", "has a leader again"))
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=25)
+def a_filter_between_a_pair_is_not_reported_as_an_outage(lab: Any) -> None:
+    standby = form(lab, GATEWAY)["c2"]
+    set_filter(lab, True)
+    wait_for("c2 knows that it cannot tell", lambda: "although that machine runs" in status_of(standby), 30)
+    stays("it raises no alarm", lambda: not any(text in status_of(standby) for text in ("web is down", "takeover")), 5)
+    question = standby.ctl("cluster", "takeover", check=False).stdout
+    claim("is NOT off" in question, question)
+    lab.client_reaches("n1")
+    switch_off(lab, 1)
+    lab.client_reaches("n2", 30)
+
+
+@scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=40)
+def forecasts_do_not_rely_on_a_gateway_that_is_silent(lab: Any) -> None:
+    def is_outage_forecast(node: str) -> bool:
+        return bool(re.search("web would be .*critical", c1.ctl("simulate", "--down", node).stdout))
+
+    c1 = form(lab, GATEWAY)["c1"]
+    claim(not is_outage_forecast("n1") and not is_outage_forecast("n2"), "the gateway does not help")
+    c1.ctl("cluster", "tie-breaker", "10.77.0.9")
+    wait_for("the mistake is reported", lambda: "the tie-breaker does not work" in status_of(c1), 60)
+    claim(is_outage_forecast("n1") and is_outage_forecast("n2"), "the simulation relies on the gateway")
+    analysis = c1.ctl("config", "check", "--failures", lab.path("ephor.conf"), check=False).stdout
+    claim("a working tie-breaker" in " ".join(analysis.split()), analysis)
+    c1.ctl("cluster", "tie-breaker", GATEWAY)
+    wait_for("the repair counts", lambda: not is_outage_forecast("n2"), 60)

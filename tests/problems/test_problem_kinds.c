@@ -417,6 +417,14 @@ static void former_member_fails_at_times(void)
     requests_fail_at_times();
 }
 
+static void standby_fails_after_a_switchover(void)
+{
+    play_request(&play, EPHOR__VERB__FAILOVER, "web", "n2");
+    complete_orders(RESULT_DONE);
+    pass_seconds(20);
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
+}
+
 static void service_crashes_repeatedly(void)
 {
     service_flaps();
@@ -449,6 +457,8 @@ static const struct {
     {node_is_down, "web is down. Ephor is moving it to n2. The node n1 is down.", "1 new problem"},
     {standby_is_down, "2 of 2 services are up. The standby of web on n2 does not work.",
      "1 new problem"},
+    {standby_fails_after_a_switchover,
+     "2 of 2 services are up. The standby of web on n1 does not work.", "1 new problem"},
     {service_is_unknown, "It is not known whether web works.", "1 new problem"},
     {service_flaps, "web fails at times.", "1 new problem"},
     {requests_fail_at_times, "web fails at times.", "1 new problem"},
@@ -498,6 +508,38 @@ TEST(a_message_says_what_clients_experience, .rows = COUNT_OF(impacts))
     impacts[_i].provoke();
     pass_seconds(NOTIFIED_S);
     ASSERT_CONTAINS(pager.details, impacts[_i].line);
+}
+
+static void standby_is_drained(void)
+{
+    play_request(&play, EPHOR__VERB__MAINTENANCE_ON, "", "n2");
+}
+
+static void active_node_is_frozen(void)
+{
+    text_copy(core_node(played_core(), 0)->frozen, TEXT_SIZE, "disk swap");
+}
+
+static const struct {
+    void (*hold)(void), (*provoke)(void);
+    const char *advice;
+} holds[] = {
+    {cluster_is_paused, service_is_down, "'ephorctl resume'"},
+    {service_is_paused, service_is_down, "'ephorctl resume web'"},
+    {cluster_is_paused, node_is_down, "'ephorctl resume'"},
+    {active_node_is_frozen, service_is_down, "/run/ephor/freeze on n1"},
+    {standby_is_drained, node_is_down, "'ephorctl maintenance n2 --off'"},
+};
+
+TEST(the_advice_for_an_outage_names_what_holds_ephor_back, .rows = COUNT_OF(holds))
+{
+    struct view view;
+    holds[_i].hold();
+    holds[_i].provoke();
+    pass_seconds(NOTIFIED_S);
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    ASSERT_CONTAINS(view.problems[0].diagnosis.next, holds[_i].advice);
+    view_close(&view);
 }
 
 TEST(a_message_claims_nothing_about_clients_while_no_check_runs)

@@ -46,8 +46,21 @@ int ask_cluster_transfer(const struct ctl *ctl)
     return post(ctl, HANDLER_CLUSTER_TRANSFER, ctl->operand_count > 1 ? ctl->operands[1] : NULL);
 }
 
+/* A takeover is urgent, so it goes on without an answer. */
+static void warn_of_running_partner(const struct ctl *ctl)
+{
+    enum { ANSWER_MS = 2000 };
+    struct errbuf e;
+    json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ANSWER_MS, &e);
+    if (json_flag(json_object_get(cluster, "pair"), "blocked"))
+        puts("The other machine is NOT off: its controller is heard, but the two cannot connect.");
+    json_decref(cluster);
+}
+
 int ask_cluster_takeover(const struct ctl *ctl)
 {
+    if (!ctl->is_json)
+        warn_of_running_partner(ctl);
     if (!ctl->is_json)
         puts("This controller will go on without the other one, which rejoins by itself later.\n"
              "Make sure that the other machine is off or disconnected from all clients:\n"

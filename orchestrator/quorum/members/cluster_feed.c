@@ -141,6 +141,7 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
         feed->engine_warning = (char *)(uintptr_t)q->pair.warning;
     else if (pair_beacons_describe_block(q) != NULL)
         feed->engine_warning = (char *)(uintptr_t)pair_beacons_describe_block(q);
+    feed->hears_partner = pair_beacons_describe_block(q) != NULL;
     if (status.unused != NULL)
         feed->unused_engine = (char *)(uintptr_t)status.unused;
     feed->members = (Ephor__Membership *)(uintptr_t)members;

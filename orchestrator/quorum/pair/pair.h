@@ -60,6 +60,7 @@ struct pair {
     struct pair_fence fence;
     char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
     char warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
+    bool is_gateway_silent;  /* That is the reason for the warning. */
 
     uint64_t unrivalled_term;         /* of a takeover by the tie-breaker */
     uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */

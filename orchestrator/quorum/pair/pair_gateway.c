@@ -95,6 +95,7 @@ static void note_problem(struct quorum *q, const Ephor__LinkProbed *probed)
                     problem);
         log_warning("pair", "%s", q->pair.warning);
     }
+    q->pair.is_gateway_silent = !probed->gateway_answers;
     text_copy(q->pair.problem, sizeof(q->pair.problem), problem);
 }
 

@@ -175,6 +175,7 @@ static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
     jsonw_object(w, "pair");
     jsonw_bool(w, "taken_over", m->alone_wall_ms != 0);
     jsonw_bool(w, "keeping", state->keeping);
+    jsonw_bool(w, "blocked", state->hears_partner);
     jsonw_text(w, "gateway", m->gateway);
     jsonw_bool(w, "fence", m->fences);
     jsonw_text(w, "tie_breaker_problem", state->tie_breaker_problem);

@@ -400,7 +400,9 @@ static void report_cut_off(struct notifier *n, const struct view *view)
 {
     struct notice notice = notice_begin(n, view == NULL ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
     struct notice_item *item = &n->items[0];
-    *item = (struct notice_item){.since_wall_ms = notice.wall_ms, .text = "has a leader again"};
+    *item = (struct notice_item){
+        .since_wall_ms = notice.wall_ms,
+        .text = "has a leader again, which will report any service that stays down"};
     text_copy(item->object, sizeof(item->object), n->feed->controller_name);
     uint32_t down = view == NULL ? 0 : cut_off_describe(view, item);
     item->state = view == NULL ? STATE_OK : STATE_CRITICAL;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/machine/controller_hosts.h"
 
 /* The worst that was observed of a service, and where. */
 struct evidence {
@@ -54,6 +55,22 @@ enum sighting leaderless_vip(const struct view *view, const struct vip *vip)
     return has_ended && !partners_would_keep(view->core, vip) ? SIGHTING_EXPIRED : SIGHTING_UNKNOWN;
 }
 
+/* A filter between the machines of a pair makes all checks of the other one fail. The controller
+ * there reports whether its services work. */
+static bool is_behind_filter(const struct view *view, int32_t node)
+{
+    const Ephor__FeedState *state = view->feed->state;
+    if (state == NULL || !state->hears_partner || state->members == NULL)
+        return false;
+    for (size_t i = 0; i < state->members->n_members; i++) {
+        const Ephor__ClusterMember *other = state->members->members[i];
+        if (other->id != view->feed->controller && other->wanted == EPHOR__MEMBER_KIND__VOTER &&
+            !other->is_set_aside && controller_hosts_find_member(view->core, other) == node)
+            return true;
+    }
+    return false;
+}
+
 static enum sighting judge_member(const struct view *view, const struct member *member)
 {
     enum sighting worst = SIGHTING_WORKS;
@@ -64,6 +81,8 @@ static enum sighting judge_member(const struct view *view, const struct member *
         is_checked = true;
         worst = worse(worst, judge_check(view, i, lost_wall_ms(view)));
     }
+    if (worst == SIGHTING_DOWN && is_behind_filter(view, member->node))
+        return SIGHTING_UNKNOWN;
     return is_checked ? worst : SIGHTING_UNKNOWN;
 }
 
@@ -171,6 +190,11 @@ void leaderless_describe(const struct view *view, int32_t service, char text[LIN
         text_format(text, LINE_SIZE,
                     _("it still works, as checked from %s; without a leader it would not be moved"),
                     self);
+    else if (e.member != NONE && is_behind_filter(view, core_member(view->core, e.member)->node))
+        text_format(text, LINE_SIZE,
+                    _("it is unknown whether it still works, because %s cannot connect to %s, "
+                      "although that machine runs"),
+                    self, core_node_of(view->core, e.member)->name);
     else if (e.vip != NULL)
         text_format(text, LINE_SIZE,
                     _("its checks succeed, but %s cannot see whether its address %s still answers; "

@@ -134,6 +134,9 @@ static const char *choose_advice(const struct feed *feed, const struct quorum_lo
     if (!quorum_loss_is_short(loss))
         return _("an election takes seconds; if this lasts, check 'ephorctl cluster status' and "
                  "'journalctl -u ephor' on each controller");
+    if (feed->state->hears_partner)
+        return _("the other controller runs: read 'ephorctl status' there, and fix the network "
+                 "between the two");
     if (feed->state->can_take_over && feed->state->takeover_risks_data)
         return _("start ephord on the other machine, which may have newer data; if it is off, run "
                  "'ephorctl cluster takeover' here, which moves no service with data");

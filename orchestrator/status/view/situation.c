@@ -272,6 +272,17 @@ static bool is_unreachable_node(const struct view *view, const struct finding *f
     return f->kind == FINDING_REACH && core_node(view->core, f->about.node)->reach == REACH_DOWN;
 }
 
+/* A problem that began after a planned move, or after its node had returned, did not cause it. */
+static bool had_other_cause(const struct view *view, const struct move *move,
+                            const struct problem *problem)
+{
+    int64_t back_ms = core_node(view->core, problem->finding->about.node)->outage.back_ms;
+    return move->wall_ms < problem->since_wall_ms &&
+           (move->cause == RULE_OPERATOR || move->cause == RULE_FAILBACK ||
+            move->cause == RULE_DRAIN ||
+            (back_ms != 0 && view_wall_ms(view, back_ms) > move->wall_ms));
+}
+
 /* Returns a service other than `except` that is up after it has left this failed node or member, or
  * NONE. */
 static int32_t find_moved(const struct view *view, const struct problem *problem, int32_t except)
@@ -285,7 +296,8 @@ static int32_t find_moved(const struct view *view, const struct problem *problem
     for (uint32_t k = moves->count;
          k-- > 0 && moves->list[k].wall_ms >= problem->since_wall_ms - MARGIN_MS;) {
         const struct move *move = &moves->list[k];
-        if (strcmp(move->from, view_node_name(view, f->about.node)) != 0)
+        if (strcmp(move->from, view_node_name(view, f->about.node)) != 0 ||
+            had_other_cause(view, move, problem))
             continue;
         int32_t i = core_find_service(view->core, move->service);
         if (i == NONE || i == except || (!is_of_node && i != f->about.service))

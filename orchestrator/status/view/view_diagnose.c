@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
@@ -161,8 +162,46 @@ void view_diagnose_member(const struct view *view, int32_t member, struct diagno
         text_copy(diagnosis->next, sizeof(diagnosis->next), setup_hint_of_member(core, member));
 }
 
+static const struct node *find_drained_standby(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct node *node = core_node_of(core, i);
+        if (i != s->active && node->in_maintenance && node->reach == REACH_UP &&
+            !view_member_fails(core, i))
+            return node;
+    }
+    return NULL;
+}
+
+/* Names what a person has set that keeps Ephor from ending an outage. Returns false if nothing
+ * does. */
+static bool advise_release(const struct core *core, int32_t service, struct diagnosis *diagnosis)
+{
+    const struct service *s = core_service(core, service);
+    size_t used = strlen(diagnosis->next), room = sizeof(diagnosis->next) - used;
+    char *end = diagnosis->next + used, name[ID_SIZE];
+    if (used == 0 || s->is_observed || s->active == NONE || !view_service_fails(core, service))
+        return false;
+    const struct pause *pause = pause_of(core, service);
+    pause = pause != NULL ? pause : pause_on(core, core_member(core, s->active)->node, service);
+    const struct node *drained =
+        s->rule == RULE_NO_CANDIDATE ? find_drained_standby(core, s) : NULL;
+    if (s->rule == RULE_PAUSED && core->is_paused)
+        text_copy_words(end, room, _("; or let Ephor act, with 'ephorctl resume'"));
+    else if (s->rule == RULE_PAUSED && pause != NULL)
+        text_format_words(end, room, _("; or let Ephor act, with 'ephorctl resume %s'"),
+                          core_pause_object(core, pause, name));
+    else if (s->rule == RULE_FROZEN && core_node_of(core, s->active)->frozen[0] != '\0')
+        text_format_words(end, room, _("; or let Ephor act, by deleting /run/ephor/freeze on %s"),
+                          core_node_of(core, s->active)->name);
+    else if (drained != NULL)
+        text_format_words(end, room, _("; or let %s move, with 'ephorctl maintenance %s --off'"),
+                          service_name(s), drained->name);
+    return *end != '\0';
+}
+
 /* The problem of the node stands for those of its services, so it has to name their remedy, too. */
-static void advise_confirmation(const struct core *core, int32_t i, struct diagnosis *diagnosis)
+static void advise_for_services(const struct core *core, int32_t i, struct diagnosis *diagnosis)
 {
     const struct node *node = core_node(core, i);
     if (node->reach != REACH_DOWN || node->fence == FENCE_DONE ||
@@ -171,6 +210,8 @@ static void advise_confirmation(const struct core *core, int32_t i, struct diagn
     for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
         const struct service *s = core_service(core, core_member(core, m)->service);
         size_t used = strlen(diagnosis->next);
+        if (s->active == m && advise_release(core, core_member(core, m)->service, diagnosis))
+            return;
         if (s->active != m || s->rule != RULE_STOP_FAILED)
             continue;
         text_format_words(
@@ -188,7 +229,7 @@ void view_diagnose_node(const struct view *view, int32_t node, struct diagnosis 
                            diagnosis);
     if (diagnosis->kind == DIAGNOSIS_SSH)
         view_ssh_errors(view, node, diagnosis->evidence);
-    advise_confirmation(view->core, node, diagnosis);
+    advise_for_services(view->core, node, diagnosis);
 }
 
 void view_diagnose_reach(const struct view *view, int32_t node, struct diagnosis *diagnosis)
@@ -269,14 +310,13 @@ static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
         view_diagnose_check(view, tally_worst(view->core, vip->checks), diagnosis);
 }
 
-void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis)
+static void diagnose_parts(const struct view *view, int32_t service, struct diagnosis *diagnosis)
 {
     const struct service *s = core_service(view->core, service);
     int32_t member = view_failing_member(view->core, service);
     int32_t lost = view_lost_vip(view->core, service);
     bool only_warns = member == NONE || core_member(view->core, member)->verdict == STATE_WARNING;
-    quorum_loss_diagnose(view->feed, &view->loss, diagnosis);
-    if (diagnosis->kind == DIAGNOSIS_NONE && lost != NONE && only_warns &&
+    if (lost != NONE && only_warns &&
         view->core->at_ms >= vip_expiry_ms(view->core, core_vip(view->core, lost)))
         diagnose_lost_vip(view, core_vip(view->core, lost), diagnosis);
     for (int32_t i = s->vips; i != NONE && diagnosis->kind == DIAGNOSIS_NONE;
@@ -297,4 +337,13 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
                                       diagnosis->kind == DIAGNOSIS_NONE;
          m++)
         view_diagnose_member(view, m, diagnosis);
+}
+
+void view_diagnose_service(const struct view *view, int32_t service, struct diagnosis *diagnosis)
+{
+    quorum_loss_diagnose(view->feed, &view->loss, diagnosis);
+    if (diagnosis->kind != DIAGNOSIS_NONE)
+        return;
+    diagnose_parts(view, service, diagnosis);
+    advise_release(view->core, service, diagnosis);
 }
