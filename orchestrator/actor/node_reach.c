@@ -5,7 +5,6 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/fence_devices.h"
 #include "orchestrator/actor/outbox.h"
-#include "orchestrator/actor/positions.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/lease_times.h"
@@ -136,8 +135,6 @@ void node_report_reach(struct actor_node *node, bool reachable, const char *text
         log_info("reach", "%s is reachable over SSH", node->name);
     else if (!reachable && (node->was_reachable || strcmp(node->reported_text, words) != 0))
         log_warning("reach", "%s is unreachable over SSH: %s", node->name, text);
-    if (reachable && !node->was_reachable)
-        positions_hurry(node->actor, node->name);
     if (!reachable && node->was_reachable && !node->actor->is_monitor)
         fence_devices_renew_hosts(node->actor, node->name);
     if (reachable || node->was_reachable || node->refusal[0] != '\0')
