@@ -9,6 +9,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/positions.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/log.h"
@@ -56,6 +57,8 @@ static void end_command(struct pending_order *pending, Ephor__Result result, con
     pending->channel = NULL;
     if (!pending->is_reported)
         outbox_outcome(pending->actor, pending, result, text);
+    if (pending->kind == EPHOR__ORDER_KIND__PROMOTE && result == EPHOR__RESULT__RESULT_DONE)
+        positions_note_promotion(pending->actor, pending->service);
 }
 
 /* Nothing more is said of it on this channel; it is asked again when that is possible. */

@@ -32,6 +32,7 @@ struct sample {
 struct source { /* one member */
     struct position_reader *reader;
     const char *node;
+    bool was_reachable; /* when it was last asked */
     struct sample answer;
     char problem[TEXT_SIZE];           /* why there is no answer */
     struct position position, earlier; /* now, and a round ago */
@@ -50,17 +51,18 @@ struct position_reader { /* of one service */
     int64_t begun_ms, ended_ms;
     uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
     int64_t reported_ms;
-    bool repeats; /* the next round is reported, too: the core compares consecutive reports */
-    bool is_hurried;
+    bool repeats;     /* the next round is reported, too: the core compares consecutive reports */
+    bool is_promoted; /* A promotion has succeeded since the present round began. */
+    bool follows_promotion; /* The present round is the first one after it. */
 };
 
 /* ---------------------------------------------------------------- reports */
 
 /* A standby is compared with where the primary was one round earlier: answers of one round are
- * milliseconds apart, which under load would look like lag. */
+ * milliseconds apart, which under load would look like lag. A new primary has no earlier round. */
 static const struct sample *written_of(const struct source *source)
 {
-    return &source->written[source->reader->order == 0];
+    return &source->written[source->reader->order == 0 && !source->reader->follows_promotion];
 }
 
 static uint64_t digest_roles(const struct position_reader *reader)
@@ -169,8 +171,9 @@ static void end_round(struct position_reader *reader)
     uint64_t roles = digest_roles(reader), lags = digest_lags(reader);
     reader->ended_ms = now_mono_ms();
     int64_t quiet_ms = reader->ended_ms - reader->reported_ms;
-    bool has_changed = reader->order != 0 || reader->term != actor->term ||
-                       roles != reader->roles || (lags != reader->lags && quiet_ms >= LAG_MS);
+    bool has_changed = reader->order != 0 || reader->follows_promotion ||
+                       reader->term != actor->term || roles != reader->roles ||
+                       (lags != reader->lags && quiet_ms >= LAG_MS);
     if (!(has_changed || reader->repeats || quiet_ms >= REFRESH_MS) || !actor_may_act(actor))
         return;
     send_report(reader);
@@ -261,9 +264,11 @@ static void begin_round(struct position_reader *reader, uint64_t order)
     reader->order = order;
     reader->begun_ms = now_mono_ms();
     reader->open = reader->count;
-    reader->is_hurried = false;
+    reader->follows_promotion = reader->is_promoted;
+    reader->is_promoted = false;
     for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
         struct actor_node *node = actor_find_node(reader->actor, s->node);
+        s->was_reachable = node != NULL && node->was_reachable;
         if (node == NULL) {
             Ephor__RemoteCheckDone done = EPHOR__REMOTE_CHECK_DONE__INIT;
             done.unasked = (char *)(uintptr_t)"commands cannot run on its node";
@@ -285,13 +290,24 @@ static uint64_t pending_order_of(const struct position_reader *reader)
 
 /* A controller that was cut off may lead at any moment, and could not replace a primary that it has
  * never read. A leader keeps its pace, because its reports compare consecutive rounds. */
-void positions_hurry(struct actor *actor, const char *node)
+static bool has_regained_node(const struct position_reader *reader)
 {
-    for (size_t n = 0; n < actor->reader_count && !actor->is_leading; n++) {
-        struct position_reader *reader = &actor->readers[n];
-        for (size_t i = 0; i < reader->count; i++)
-            reader->is_hurried |= strcmp(reader->sources[i].node, node) == 0;
+    for (size_t i = 0; i < reader->count && !reader->actor->is_leading; i++) {
+        const struct source *s = &reader->sources[i];
+        const struct actor_node *node =
+            s->was_reachable ? NULL : actor_find_node(reader->actor, s->node);
+        if (node != NULL && node->was_reachable)
+            return true;
     }
+    return false;
+}
+
+/* A snapshot of Redis names only the branch that the promotion has begun. After a power failure it
+ * can be compared only if the log knows that branch. */
+void positions_note_promotion(struct actor *actor, const char *service)
+{
+    for (size_t n = 0; n < actor->reader_count; n++)
+        actor->readers[n].is_promoted |= strcmp(actor->readers[n].service, service) == 0;
 }
 
 void positions_run(struct actor *actor)
@@ -302,8 +318,8 @@ void positions_run(struct actor *actor)
         uint64_t order = actor_may_act(actor) ? pending_order_of(reader) : 0;
         int64_t due_ms = order != 0 ? reader->ended_ms + AGAIN_MS
                                     : reader->begun_ms + reader->settings->interval_ms;
-        if ((order != 0 && order != reader->order) ||
-            (reader->open == 0 && (now_ms >= due_ms || reader->is_hurried)))
+        bool is_due = now_ms >= due_ms || reader->is_promoted || has_regained_node(reader);
+        if ((order != 0 && order != reader->order) || (reader->open == 0 && is_due))
             begin_round(reader, order);
     }
 }

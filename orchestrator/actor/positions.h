@@ -9,8 +9,7 @@ struct actor;
 void positions_adopt(struct actor *actor);
 void positions_close(struct actor *actor);
 
-/* The node has become reachable. */
-void positions_hurry(struct actor *actor, const char *node);
+void positions_note_promotion(struct actor *actor, const char *service);
 
 /* Begin and report what is due. */
 void positions_run(struct actor *actor);

@@ -238,6 +238,16 @@ def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
     lab.cluster.service_is("n3")
 
 
+@replicated(80, 'interval = "10m"; max_lag = 10;')
+def the_position_of_a_new_primary_is_recorded_at_once(lab):
+    script = CUSTOM.replace("verify)", "promote) echo primary a:100 b:107 >/run/node/position ;;\nverify)")
+    for n in NODES:
+        write(lab, n, "db", script, 0o755)
+    set_positions(lab, "primary a:100", "standby a:100", "standby a:100")
+    lab.start()
+    wait_for("the new branch counts", lambda: "n3: it is 7 behind" in lab.ctl("why", "web").stdout, 30)
+
+
 @replicated(80, 'interval = "10m"; max_lag = 10;', controllers=3)
 def a_controller_reads_positions_as_soon_as_it_has_logged_in(lab):
     def count_readings():
