@@ -4,7 +4,7 @@
 #
 #   platforms.sh [--minutes N] FOLDER [PLATFORM]...
 #
-#   debian13 debian12  ./quickstart test on a fresh installation, made by debootstrap; needs root
+#   debian13 debian12  the quick and deep tests on a fresh installation, made by debootstrap; needs root
 #   systemd            installed by doc/installation.md, and run by systemd in a virtual machine (Debian 13)
 #   clang              the programs and tests with clang -Werror, as shipped
 #   arm64 armhf i386   cross-compiled with -Werror, unit tests under qemu-user
@@ -36,6 +36,7 @@ test_debian() { # SUITE DIR
     # Behind a proxy with its own CA, npm has to trust what it trusts on this machine.
     [ -z "${NODE_EXTRA_CA_CERTS:-}" ] || cp -L "$NODE_EXTRA_CA_CERTS" "$2/etc/npm-ca.pem"
     run_in "$2" ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem} ./quickstart test
+    run_in "$2" ./quickstart test deep --resume
 }
 
 # Its commands to install Ephor, for somebody who is root and says yes.

@@ -20,9 +20,10 @@ SCOPES = {
     "fast": "the tests that need no root, no server and no real time",
     "bench": "each benchmark, for a moment",
     "quick": "(the default) lint, and the tests that fit into 15 minutes on two cores",
-    "rest": "the tests that quick omits",
-    "share": "this commit's share of the rest, those of recently changed subjects, and other compilers",
-    "all": "quick, rest, and other compilers",
+    "deep": "static analysis, the tests with sanitizers, and brief simulations",
+    "rest": "the tests that quick and deep omit",
+    "share": "deep, this commit's share of the rest, those of recently changed subjects, and other compilers",
+    "all": "quick, deep, rest, and other compilers",
 }
 
 
@@ -49,7 +50,9 @@ def list_stages(scope: str, build: str, since: str | None) -> list[Parts]:
     if scope == "bench":
         return [{"bench": quick.list_benchmarks(build)}]
     stages = quick.list_stages(build) if scope in ("quick", "all") else []
-    if scope != "quick":
+    if scope in ("deep", "share", "all"):
+        stages += quick.list_deep_stages(build)
+    if scope in ("rest", "share", "all"):
         parts = rest.list_share(build, since) if scope == "share" else rest.list_parts(build)
         parts |= rest.list_searches(build) | rest.list_speed(build) | rest.list_system(build)
         stages.append(parts | (rest.list_compilers(build) if scope != "rest" else {}))

@@ -1,4 +1,4 @@
-"""The tests of "make check-fast" and "./quickstart test". Each runs in the build in which it finds most."""
+"""The tests of "make check-fast", "./quickstart test" and "./quickstart test deep"."""
 import dataclasses
 import json
 import os
@@ -14,6 +14,7 @@ SLOW_BENCHMARKS = {"bench-situations": 40, "bench-databases": 100, "bench-hosts"
 COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, which counts its work.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
+ANALYSERS = ("cppcheck", "tidy")  # These parts of lint take minutes.
 SIMULATORS = ("sim", "whole", "whole_rules_16")  # Scripts among the virtual tests start them.
 BRIEF = ("SEEDS_DIVISOR=10", "EXPLORE_STATES=30000")  # CI repeats each search at its full size.
 
@@ -64,11 +65,11 @@ def list_scenarios(build: str, tier: str, runner: str = "lab/run.py") -> list[Jo
     return [Job(**fields) for fields in json.loads(text)]
 
 
-def list_lint(build: str) -> list[Job]:
+def list_lint(build: str, is_deep: bool) -> list[Job]:
     lint = os.path.join(TESTS, "lint", "lint.sh")
     parts = subprocess.run([lint, "--list"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()
     return [Job(f"lint/{part}", as_owner(build, lint, TOP, build, part), limit=COMPUTING_LIMIT_S, computes=True)
-            for part in parts]
+            for part in parts if (part in ANALYSERS) == is_deep]
 
 
 def list_benchmarks(build: str) -> list[Job]:
@@ -86,19 +87,24 @@ def list_fast(build: str) -> Parts:
 
 
 def list_stages(build: str) -> list[Parts]:
-    """The second stage starts when the first one has ended. rest.py has the other tests of "make check"."""
+    """The second stage starts when the first one has ended. There is only time for one build."""
     shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
-
-    def only_shipped(tests: list[str]) -> list[str]:
-        return [test for test in tests
+    programs = [test for test in shipped.others
                 if test in shipped.lists["SHIPPED_TESTS"] or test not in sanitized.lists["TESTS"]]
+    world = [sys.executable, os.path.join(TESTS, "world", "run.py"), "--build", build, "--releases", "here"]
+    return [{"lint": list_lint(build, is_deep=False), "fast": shipped.fast_jobs(shipped.fast)},
+            {"programs": shipped.jobs(programs, "$(SHIPPED_NEEDS)"),
+             "lab": list_scenarios(build, "quick"),
+             "world": [Job("world", [*world, "--tier", "quick"], 30)]}]
+
+
+def list_deep_stages(build: str) -> list[Parts]:
+    """rest.py has the other tests of "make check"."""
+    sanitized = Makefile(os.path.join(build, "asan"))
     programs = sanitized.jobs(sanitized.others, "all-am",
                               f"$(filter-out $(VIRTUAL_TESTS) {' '.join(SIMULATORS)},$(check_PROGRAMS))")
-    world = [sys.executable, os.path.join(TESTS, "world", "run.py"), "--build", build, "--releases", "here"]
-    return [{"lint": list_lint(build),
-             "fast": sanitized.fast_jobs(sanitized.fast) + shipped.fast_jobs(only_shipped(shipped.fast))},
-            {"programs": shipped.jobs(only_shipped(shipped.others), "$(SHIPPED_NEEDS)") + programs,
-             "virtual": shipped.search_jobs(is_brief=True),
-             "lab": list_scenarios(build, "quick") + [dataclasses.replace(job, prepare=programs[0].prepare)
-                                                      for job in list_scenarios(sanitized.build, "sanitized")],
-             "world": [Job("world", [*world, "--tier", "quick"], 30)]}]
+    return [{"lint": list_lint(build, is_deep=True), "fast": sanitized.fast_jobs(sanitized.fast)},
+            {"programs": programs,
+             "virtual": Makefile(build).search_jobs(is_brief=True),
+             "lab": [dataclasses.replace(job, prepare=programs[0].prepare)
+                     for job in list_scenarios(sanitized.build, "sanitized")]}]

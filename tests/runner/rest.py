@@ -12,7 +12,7 @@ from runner.subjects import SUBJECTS
 
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
         "outages": "outages/reproduce.py"}
-# CI has about an hour on two cores: 15 minutes for "./quickstart test", 12 for a system test, and these.
+# CI has about an hour on two cores: 20 minutes for the quick and deep tests, 12 for a system test, and these.
 SHARE_S = 8 * 60
 CHANGED_MAX_S = 25 * 60
 PLANNED_SLOTS = 4

@@ -136,13 +136,16 @@ class Quick(Case):
                              "VIRTUAL_TESTS 'sim a.bug' SHIPPED_TESTS large TEST_VARIABLES ''\n")
         first, second = quick.list_stages(self.folder)
         self.assertEqual(list(first), ["lint", "fast"])
-        self.assertTrue(all(first.values()) and all(second.values()))
+        third, fourth = quick.list_deep_stages(self.folder)
+        self.assertTrue(all(all(stage.values()) for stage in (first, second, third, fourth)))
+        parts = subprocess.check_output([f"{TESTS}/lint/lint.sh", "--list"], text=True).split()
+        self.assertEqual([job.name for job in first["lint"] + third["lint"]], [f"lint/{part}" for part in parts])
         names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
-                 for job in first["fast"] + second["programs"] + second["virtual"]]
-        self.assertEqual(names, ["asan/fast", "large", "script", "asan/large", "asan/unit", "brief/sim"])
+                 for job in first["fast"] + second["programs"] + third["fast"] + fourth["programs"] + fourth["virtual"]]
+        self.assertEqual(names, ["fast", "large", "script", "asan/fast", "asan/large", "asan/unit", "brief/sim"])
         (full,), (planted,), (sanitized,) = rest.list_searches(self.folder).values()
         self.assertEqual([full.name, sanitized.name], [f"{os.path.basename(self.folder)}/sim", "asan/sim"])
-        self.assertEqual(set(second["virtual"][0].command) - set(full.command), set(quick.BRIEF))
+        self.assertEqual(set(fourth["virtual"][0].command) - set(full.command), set(quick.BRIEF))
         counted = rest.list_speed(self.folder)["speed"][0]
         self.assertEqual([job.name.partition("/")[2] for job in (planted, counted)], ["a.bug", quick.COUNTED_TESTS[0]])
 
