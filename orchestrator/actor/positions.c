@@ -32,7 +32,7 @@ struct sample {
 struct source { /* one member */
     struct position_reader *reader;
     const char *node;
-    bool was_reachable; /* when it was last asked */
+    bool was_reachable; /* ever since it was last asked */
     struct sample answer;
     char problem[TEXT_SIZE];           /* why there is no answer */
     struct position position, earlier; /* now, and a round ago */
@@ -290,16 +290,16 @@ static uint64_t pending_order_of(const struct position_reader *reader)
 
 /* A controller that was cut off may lead at any moment, and could not replace a primary that it has
  * never read. A leader keeps its pace, because its reports compare consecutive rounds. */
-static bool has_regained_node(const struct position_reader *reader)
+static bool notice_regained_node(struct position_reader *reader)
 {
-    for (size_t i = 0; i < reader->count && !reader->actor->is_leading; i++) {
-        const struct source *s = &reader->sources[i];
-        const struct actor_node *node =
-            s->was_reachable ? NULL : actor_find_node(reader->actor, s->node);
-        if (node != NULL && node->was_reachable)
-            return true;
+    bool has_regained = false;
+    for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
+        const struct actor_node *node = actor_find_node(reader->actor, s->node);
+        bool is_reachable = node != NULL && node->was_reachable;
+        has_regained |= is_reachable && !s->was_reachable;
+        s->was_reachable &= is_reachable;
     }
-    return false;
+    return has_regained && !reader->actor->is_leading;
 }
 
 /* A snapshot of Redis names only the branch that the promotion has begun. After a power failure it
@@ -318,7 +318,7 @@ void positions_run(struct actor *actor)
         uint64_t order = actor_may_act(actor) ? pending_order_of(reader) : 0;
         int64_t due_ms = order != 0 ? reader->ended_ms + AGAIN_MS
                                     : reader->begun_ms + reader->settings->interval_ms;
-        bool is_due = now_ms >= due_ms || reader->is_promoted || has_regained_node(reader);
+        bool is_due = notice_regained_node(reader) || reader->is_promoted || now_ms >= due_ms;
         if ((order != 0 && order != reader->order) || (reader->open == 0 && is_due))
             begin_round(reader, order);
     }
