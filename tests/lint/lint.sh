@@ -8,7 +8,7 @@
 # shellcheck disable=SC2046 # no file of ours has a blank in its name
 set -uo pipefail
 export LC_ALL=C
-parts=(format rules documents objects python shell javascript planted cppcheck tidy)
+parts=(format rules documents objects python shell planted javascript cppcheck tidy)
 if [ "${1:-}" = --list ]; then echo "${parts[@]}"; exit; fi
 [ $# -le 2 ] || parts=("${@:3}")
 src=$(cd "$1" && pwd)

@@ -35,8 +35,8 @@ test_debian() { # SUITE DIR
     copy_checkout "$2/ephor"
     # Behind a proxy with its own CA, npm has to trust what it trusts on this machine.
     [ -z "${NODE_EXTRA_CA_CERTS:-}" ] || cp -L "$NODE_EXTRA_CA_CERTS" "$2/etc/npm-ca.pem"
-    run_in "$2" ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem} ./quickstart test
-    run_in "$2" ./quickstart test deep --resume
+    run_in "$2" ./quickstart test
+    run_in "$2" ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem} ./quickstart test deep --resume
 }
 
 # Its commands to install Ephor, for somebody who is root and says yes.

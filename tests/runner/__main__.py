@@ -20,7 +20,7 @@ SCOPES = {
     "fast": "the tests that need no root, no server and no real time",
     "bench": "each benchmark, for a moment",
     "quick": "(the default) lint, and the tests that fit into 15 minutes on two cores",
-    "deep": "static analysis, the tests with sanitizers, and brief simulations",
+    "deep": "static analysis, the tests with sanitizers or a browser, and brief simulations",
     "rest": "the tests that quick and deep omit",
     "share": "deep, this commit's share of the rest, those of recently changed subjects, and other compilers",
     "all": "quick, deep, rest, and other compilers",

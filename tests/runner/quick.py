@@ -14,7 +14,8 @@ SLOW_BENCHMARKS = {"bench-situations": 40, "bench-databases": 100, "bench-hosts"
 COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, which counts its work.
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
-ANALYSERS = ("cppcheck", "tidy")  # These parts of lint take minutes.
+ANALYSERS = ("javascript", "cppcheck", "tidy")  # These parts of lint take minutes to install or to run.
+BROWSER_TEST = "tests/browser/pages.sh"  # It needs Chromium and npm, which are hundreds of packages.
 SIMULATORS = ("sim", "whole", "whole_rules_16")  # Scripts among the virtual tests start them.
 BRIEF = ("SEEDS_DIVISOR=10", "EXPLORE_STATES=30000")  # CI repeats each search at its full size.
 
@@ -89,8 +90,8 @@ def list_fast(build: str) -> Parts:
 def list_stages(build: str) -> list[Parts]:
     """The second stage starts when the first one has ended. There is only time for one build."""
     shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
-    programs = [test for test in shipped.others
-                if test in shipped.lists["SHIPPED_TESTS"] or test not in sanitized.lists["TESTS"]]
+    programs = [test for test in shipped.others if test != BROWSER_TEST
+                and (test in shipped.lists["SHIPPED_TESTS"] or test not in sanitized.lists["TESTS"])]
     world = [sys.executable, os.path.join(TESTS, "world", "run.py"), "--build", build, "--releases", "here"]
     return [{"lint": list_lint(build, is_deep=False), "fast": shipped.fast_jobs(shipped.fast)},
             {"programs": shipped.jobs(programs, "$(SHIPPED_NEEDS)"),
@@ -100,11 +101,11 @@ def list_stages(build: str) -> list[Parts]:
 
 def list_deep_stages(build: str) -> list[Parts]:
     """rest.py has the other tests of "make check"."""
-    sanitized = Makefile(os.path.join(build, "asan"))
+    shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
     programs = sanitized.jobs(sanitized.others, "all-am",
                               f"$(filter-out $(VIRTUAL_TESTS) {' '.join(SIMULATORS)},$(check_PROGRAMS))")
     return [{"lint": list_lint(build, is_deep=True), "fast": sanitized.fast_jobs(sanitized.fast)},
-            {"programs": programs,
-             "virtual": Makefile(build).search_jobs(is_brief=True),
+            {"programs": shipped.jobs([BROWSER_TEST], "all-am", "$(SHIPPED_NEEDS)") + programs,
+             "virtual": shipped.search_jobs(is_brief=True),
              "lab": [dataclasses.replace(job, prepare=programs[0].prepare)
                      for job in list_scenarios(sanitized.build, "sanitized")]}]

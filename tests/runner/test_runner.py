@@ -130,7 +130,7 @@ class Logs(Case):
 class Quick(Case):
     def test_lint_and_fast_tests_come_first_and_no_test_is_left_out(self):
         os.mkdir(f"{self.folder}/asan")
-        shipped = f"fast sim a.bug large unit script {quick.COUNTED_TESTS[0]}"
+        shipped = f"fast sim a.bug large unit script tests/browser/pages.sh {quick.COUNTED_TESTS[0]}"
         for name, tests in (("Makefile", shipped), ("asan/Makefile", "fast sim large unit")):
             self.write(name, f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast "
                              "VIRTUAL_TESTS 'sim a.bug' SHIPPED_TESTS large TEST_VARIABLES ''\n")
@@ -142,7 +142,8 @@ class Quick(Case):
         self.assertEqual([job.name for job in first["lint"] + third["lint"]], [f"lint/{part}" for part in parts])
         names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
                  for job in first["fast"] + second["programs"] + third["fast"] + fourth["programs"] + fourth["virtual"]]
-        self.assertEqual(names, ["fast", "large", "script", "asan/fast", "asan/large", "asan/unit", "brief/sim"])
+        self.assertEqual(names, ["fast", "large", "script", "asan/fast", "tests/browser/pages.sh", "asan/large",
+                                 "asan/unit", "brief/sim"])
         (full,), (planted,), (sanitized,) = rest.list_searches(self.folder).values()
         self.assertEqual([full.name, sanitized.name], [f"{os.path.basename(self.folder)}/sim", "asan/sim"])
         self.assertEqual(set(fourth["virtual"][0].command) - set(full.command), set(quick.BRIEF))
