@@ -162,6 +162,7 @@ def run_seed(seed, args):
         text, again = f"{args.guide} ({time.monotonic() - begin:.0f} s)", f"--guide {args.guide}"
     if problem:
         print(f"not ok {text}\n  {problem}\n{''.join('    ' + line for line in timeline[-TIMELINE_LINES:])}"
+              f"  Failed: {problem.splitlines()[-1]}\n"  # The test runner shows only the last lines.
               f"  Logs are in {folder}. To repeat it: tests/system/run.py {again}", flush=True)
     else:
         print(f"ok {text}", flush=True)
