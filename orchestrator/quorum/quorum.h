@@ -75,6 +75,7 @@ struct quorum {
     uint64_t term;                    /* in which this controller leads, or led last */
     int64_t base_at_ms, base_mono_ms; /* core time runs from here while leading */
     uint64_t reported_term;           /* the leader fact of this term is in the log */
+    bool is_state_withheld;           /* from the status process */
     bool is_tick_proposed;
     struct timer *tick, *orders;
 

@@ -20,6 +20,11 @@ def pair_problem(controller: Any) -> str:
     return str(pair_of(controller).get("tie_breaker_problem", ""))
 
 
+def status_with_leader(controller: Any) -> Any:
+    status = controller.json("status")
+    return status.get("cluster", {}).get("leader") and status
+
+
 def share_power(lab: Any, n: int) -> None:
     """The controller goes off with its node."""
     pid = lab.cluster[f"c{n}"].process.pid
@@ -49,12 +54,15 @@ def the_survivor_takes_over_once_a_device_confirms(lab: Any) -> None:
         said = c2.ctl("cluster", "status").stdout
         claim("a power-off by the fence devices, but" in said and "the other one goes on" not in said, said)
         said = c2.ctl("simulate", "--down", "n1").stdout
-        claim("no quorum is left" not in said, said)
+        claim("no quorum is left" in said, said)
         lab.lab("cut", 1)
         wait_for("the device is reported", lambda: "n1 could not be switched off: bmc1" in pair_problem(c2), 60)
         claim(not lab.has_address(2) and not c2.cluster()["pair"]["taken_over"], "c2 did not wait for the device")
         power.plug(1)
         share_power(lab, 1)
+        first = wait_for("c2 reports a leader", lambda: status_with_leader(c2), 60, 0)
+        claim(first["cluster"]["leader"] == "c2" and first["nodes"][0]["fence"] == "off",
+              f"the state from before the outage is shown as current: {first}")
         lab.client_reaches("n2", 60)
         claim(not is_on(lab, 1), "n1 is on")
         lab.cluster["c1"].kill()
@@ -63,6 +71,8 @@ def the_survivor_takes_over_once_a_device_confirms(lab: Any) -> None:
         switch_on(lab, 1)
         await_pair(lab)
         lab.cluster.service_is("n2")
+        wait_for("the forecast relies on the device again",
+                 lambda: "no quorum is left" not in c2.ctl("simulate", "--down", "n1").stdout, 120)
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, edits=FENCED, seconds=45)

@@ -177,6 +177,16 @@ TEST(test_a_leader_that_sees_nothing_brings_no_expired_address_back)
     ck_assert(vip_is_missing(b.core, vip()));
 }
 
+TEST(test_an_address_is_missing_as_soon_as_its_holder_is_off, .rows = 2)
+{
+    start();
+    bench_ask(&b, VERB_PAUSE, "web", "");
+    lose("n1", _i == 0 ? KEEPING_NO : KEEPING_UNSEEN);
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_OK);
+    bench_ask(&b, VERB_FENCED, "", "n1");
+    ck_assert_int_eq(core_service(b.core, 0)->verdict, STATE_CRITICAL);
+}
+
 TEST(test_the_lease_of_a_former_member_is_seen_to_expire)
 {
     start();

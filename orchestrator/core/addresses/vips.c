@@ -305,6 +305,8 @@ int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)
         vip->service == NONE || core_service(core, vip->service)->is_observed)
         return NEVER_MS;
     const struct node *node = core_node(core, vip->holder);
+    if (core->rules >= RULES_ALONE && node->fence == FENCE_DONE)
+        return node->reach_since_ms;
     int64_t patience_ms = vip_patience_ms(core, vip);
     if (node->reach != REACH_DOWN || patience_ms == NEVER_MS)
         return NEVER_MS;

@@ -85,7 +85,8 @@ int64_t vip_patience_ms(const struct core *core, const struct vip *vip);
 /* Does one of its own checks say that it does not answer? */
 bool vip_is_down(const struct core *core, const struct vip *vip);
 
-/* When the lease on a holder that is out of reach has ended; NEVER_MS: it is renewed, or kept. */
+/* When the lease on a holder that is out of reach has ended; NEVER_MS: it is renewed, or kept.
+ * Nothing is left of the lease of a holder that is off. */
 int64_t vip_expiry_ms(const struct core *core, const struct vip *vip);
 
 /* Have clients lost it? After an outage they have until a node holds it again. */

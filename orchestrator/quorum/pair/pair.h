@@ -103,6 +103,7 @@ int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms);
 
 /* ---- pair_fence.c */
 void pair_fence_work(struct quorum *q); /* at each beat */
+void pair_fence_on_leading(struct quorum *q);
 void pair_fence_cancel(struct quorum *q);
 bool pair_fence_can_work(const struct quorum *q);
 void pair_fence_on_reach(struct quorum *q, const Ephor__Reach *reach);

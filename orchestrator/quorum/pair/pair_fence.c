@@ -219,20 +219,26 @@ static void watch_node(struct quorum *q, const struct node *node)
     fence->proof[0] = '\0';
 }
 
+static void propose_proof(struct quorum *q)
+{
+    Ephor__Request request = EPHOR__REQUEST__INIT;
+    request.verb = EPHOR__VERB__IS_OFF;
+    request.node = q->pair.fence.node;
+    request.author = q->controller_name;
+    request.reason = q->pair.fence.proof;
+    proposals_add(q, PROPOSAL_OF_LEADER, FACT_OF(REQUEST, request, &request), NULL, 0, NULL);
+}
+
 /* Services need not wait for a second power-off. The core accepts this as it would from a person,
  * once the log knows that the node is unreachable. */
 static void record_proof(struct quorum *q)
 {
     struct pair_fence *fence = &q->pair.fence;
-    Ephor__Request request = EPHOR__REQUEST__INIT;
     int32_t node = core_find_node(q->machine.core, fence->node);
     if (node == NONE || core_node(q->machine.core, node)->reach == REACH_UP)
         return;
-    request.verb = EPHOR__VERB__IS_OFF;
-    request.node = fence->node;
-    request.author = q->controller_name;
-    request.reason = fence->proof;
-    proposals_add(q, PROPOSAL_OF_LEADER, FACT_OF(REQUEST, request, &request), NULL, 0, NULL);
+    if (core_node(q->machine.core, node)->fence != FENCE_DONE)
+        propose_proof(q);
     fence->proof[0] = '\0';
 }
 
@@ -281,6 +287,16 @@ static void report_problem(struct quorum *q, const char *problem)
         log_warning("pair", "%s", warning);
     text_copy(pair->problem, sizeof(pair->problem), problem);
     text_copy(pair->warning, sizeof(pair->warning), warning);
+}
+
+/* Until the log has the proof, it says that the services of the other machine work. The report that
+ * this machine is unreachable usually waits ahead of it; if not, record_proof() tries again. */
+void pair_fence_on_leading(struct quorum *q)
+{
+    if (q->pair.fence.proof[0] != '\0')
+        note_contact(q);
+    if (q->pair.fence.proof[0] != '\0')
+        propose_proof(q);
 }
 
 void pair_fence_work(struct quorum *q)

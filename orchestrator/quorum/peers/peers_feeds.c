@@ -528,9 +528,21 @@ void peers_send_adopted(struct quorum *q, const Ephor__Fact *fact)
     free(bytes.data);
 }
 
+/* Are the first entries after a power-off still being written? The status must not learn of the
+ * new leader before them, or it would present the state from before the outage as current. */
+static bool is_recording_power_off(const struct quorum *q)
+{
+    return q->pair.fence.proof[0] != '\0' && q->is_storage_ok &&
+           engine_leader(q->engine) == q->controller &&
+           (!q->is_leading || q->machine.core->leads_ms < q->base_at_ms);
+}
+
 void peers_send_state(struct quorum *q)
 {
     Ephor__FeedState feed = EPHOR__FEED_STATE__INIT;
+    q->is_state_withheld = is_recording_power_off(q);
+    if (q->is_state_withheld)
+        return;
     feed.leading = q->is_leading;
     feed.keeping =
         q->last_lead.keeping && q->last_lead.extend_until_ms > now_mono_ms() && q->pair.holds_all;
