@@ -12,13 +12,16 @@ RESIDENT_MAX=100       # addresses. More take longer than a short lease allows, 
 resident='' resident_bytes=0 uses_resident='' asked_at=0
 
 # One line is one transaction. nft is silent about success, so the answer to a second line marks the end.
+# BusyBox forgets the part of a line that it has read when a job ends, so that answer is one whose last line nft
+# writes in one piece. An error is also recognised by the line that underlines it.
 resident_run() { # COMMANDS -> $problem
     problem='' resident_bytes=$((resident_bytes + ${#1}))
-    printf '%s\ndescribe meta mark\n' "$1" >&7
+    printf '%s\ndescribe ct direction\n' "$1" >&7
     while read -r answer <&8; do
         case $answer in
-        *datatype*) [ -z "$problem" ]; return ;;
+        reply*) [ -z "$problem" ]; return ;;
         *Error*) problem=$answer ;;
+        *^*) problem=${problem:-nft has refused it} ;;
         esac
     done
     resident='' problem="nft has ended"

@@ -2,6 +2,7 @@
 """Short leases are renewed by a resident nft, without the lock (renew.sh). See test_scripts.py."""
 # mypy: allow-untyped-defs, disable-error-code=attr-defined
 import os
+import select
 import signal
 import subprocess
 import sys
@@ -91,6 +92,19 @@ def test_nothing_is_left_when_the_session_and_its_leases_end(shell):
     p.close()
     wait_for("all processes have ended", lambda: not subprocess.run(
         ["ip", "netns", "pids", NS], capture_output=True, check=True).stdout)
+
+
+def test_a_job_that_ends_hides_no_answer_of_the_resident(shell):
+    p = begin(shell)
+
+    def has_answered():
+        p.process.send_signal(signal.SIGCHLD)
+        return select.select([p.process.stdout], [], [], 0)[0]
+    for seq in range(4, 104):
+        p.send(guarded(seq, 1, f"~{WORD}"))
+        wait_for(f"line {seq} is answered", has_answered, scripts.HANG_S, 0)
+        p.held(seq, WORD)
+    p.close()
 
 
 def test_leases_outlive_the_resident(shell):
