@@ -9,6 +9,8 @@ done
 ./whole --servers 2 --scenario pair --seed 10202154356 || exit 1
 # The last line of a keeper is outranked, and then it becomes the leader.
 ./whole --servers 2 --scenario fenced_pair --seed 10202104260 || exit 1
+# The machine that was switched off is back before its service has moved.
+./whole --servers 2 --scenario fenced_pair --seed 104210584 || exit 1
 ./whole --servers 2 --scenario fenced_pair --seeds $((120 / ${SEEDS_DIVISOR:-1})) || exit 1
 ./whole --servers 2 --scenario votes --seeds $((140 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A pair loses its leader before a grant without the guard is committed.

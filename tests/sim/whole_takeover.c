@@ -11,6 +11,7 @@ enum {
     REJOINED_MS = 8000,
     FENCED_MS = 11000, /* more for both, until a device has switched a machine off, or on again */
     REPAIRED_MS = 250, /* A link that is up only between two probes would break the assumption. */
+    MOVED_MS = 1200,   /* from a power-off until the new leader has decided to move the service */
     STORM_STEPS = 24,
 };
 
@@ -77,14 +78,27 @@ static int with_fencing(const struct stage *s, int ms)
     return s->whole->profile.has_fences ? ms + FENCED_MS : ms;
 }
 
-static void await_standby(const struct stage *s, const char *what)
+/* A machine that is switched on again before its service has moved gets the address back. */
+static bool serves_after_reset(const struct whole_node *node, int64_t failed_us)
+{
+    int64_t off_us = node->boot_us - node->doomed_us;
+    return node->doomed_us > failed_us && off_us > 0 && off_us / 1000 < MOVED_MS &&
+           whole_node_holds(node, 0);
+}
+
+/* Returns false if the active machine serves again instead. */
+static bool await_standby(const struct stage *s, const char *what)
 {
     int limit_ms = with_fencing(s, SERVED_MS);
+    int64_t failed_us = s->whole->world->now_us;
     for (int64_t at = 0; at < limit_ms && !whole_node_holds(s->standby, 0); at += 10)
         stage_run_for(s, 10);
+    if (serves_after_reset(s->active, failed_us))
+        return false;
     if (!whole_node_holds(s->standby, 0))
         sim_broken(s->whole->world, "LIVENESS", "%s does not have v1 %d ms after %s",
                    s->standby->name, limit_ms, what);
+    return true;
 }
 
 static void await_pair(const struct stage *s)
@@ -159,8 +173,10 @@ static void fail_with_tie_breaker(const struct stage *s)
 {
     enum outage outage = (enum outage)stage_between(s, POWER, PAUSE);
     set_outage(s->active, outage, true);
-    await_standby(s, outage_names[outage]);
-    rejoin(s, outage);
+    if (await_standby(s, outage_names[outage]))
+        rejoin(s, outage);
+    else
+        await_pair(s);
 }
 
 void takeover_run_tie_breaker(const struct stage *first)
