@@ -324,6 +324,15 @@ class Judge:
         if name in (machine.name for machine in self.away) and all(row["object"] != name for row in critical_rows()):
             self.violate("TRUTHFUL/dead-machine-is-a-warning", f"only the checks of {name} are critical")
 
+    def expect_no_open_page(self, name):
+        """If the pager was notified that this node failed, it is also notified of the recovery."""
+        def complaint():
+            last = {item["object"]: item["state"]
+                    for message in self.site.outside.received("pager", 0) for item in message.items}
+            is_open = "critical" in (last.get(name), last.get(f"node/{name}/ping"))
+            return f"the page about {name} is still open" if is_open else ""
+        self.eventually("TRUTHFUL/not-notified", complaint, NOTIFY_S)
+
     def expect_handover(self, machine):
         """A machine that shuts down has given up its addresses before it stops its servers."""
         def is_stopped(unit):

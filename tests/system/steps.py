@@ -456,6 +456,7 @@ def cable(op):
 @step(3)
 def switch(op):
     device = op.random.choice(op.site.switches)
+    op.judge.expect_no_open_page(device.name)  # A repair between two pings is not seen, so no new page would follow.
     op.note(f"{device.name} fails")
     begin = time.monotonic()
     device.plug(False)
