@@ -166,6 +166,12 @@ static enum diagnosis_kind kind_of_ground(const struct core *core, int32_t node,
     return DIAGNOSIS_NONE;
 }
 
+/* If all its checks run over SSH, only the fencing shows that more than the login has failed. */
+static bool is_switched_off(const struct node *node, const struct ground *g)
+{
+    return node->fence == FENCE_DONE && node->reach == REACH_DOWN && g->hear == 0 && g->ssh_up == 0;
+}
+
 /* Nobody works on a node without members: a switch, say. */
 static enum diagnosis_kind kind_of_ssh(const struct core *core, int32_t node,
                                        const struct ground *g, uint32_t *seat)
@@ -185,6 +191,10 @@ void diagnose_reach(const struct core *core, int32_t i, struct diagnosis *diagno
     if (diagnosis->kind == DIAGNOSIS_NONE)
         return;
     write_ground(core, &g, diagnosis->evidence);
+    if (diagnosis->kind == DIAGNOSIS_SSH && is_switched_off(core_node(core, i), &g)) {
+        diagnosis->kind = DIAGNOSIS_DEAD;
+        diagnose_add_clause(diagnosis->evidence, "%s was switched off", core_node(core, i)->name);
+    }
     diagnose_write_next(core, diagnosis->kind, &concern, diagnosis->next);
 }
 

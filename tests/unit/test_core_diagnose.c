@@ -250,6 +250,20 @@ TEST(two_that_do_not_get_there_are_no_path_from_one)
     nothing_else_is_wrong(0);
 }
 
+TEST(a_node_that_was_switched_off_has_no_problem_with_its_login)
+{
+    all_see(0, STATE_UNKNOWN, CAUSE_LOCAL); /* Its checks run over SSH. */
+    all_see(4, STATE_UNKNOWN, CAUSE_LOCAL);
+    for (uint32_t seat = 1; seat <= SEATS; seat++)
+        bench_reach_from(&b, seat, "n1", false);
+    ASSERT_NODE(0, SSH, "SSH does not work");
+    bench_ask(&b, VERB_FENCED, "", "n1");
+    ASSERT_NODE(0, DEAD, "SSH does not work; n1 was switched off");
+    ASSERT_MEMBER(0, DEAD, "n1 was switched off");
+    all_see(0, STATE_OK, CAUSE_NONE); /* It runs again, but refuses the login. */
+    ASSERT_NODE(0, SSH, "SSH does not work");
+}
+
 TEST(only_ssh_is_missing)
 {
     for (uint32_t seat = 1; seat <= SEATS; seat++)
