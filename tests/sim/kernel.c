@@ -6,11 +6,13 @@
 #include "orchestrator/base/text.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 static struct node_address address_of(const struct kernel *kernel, int32_t number)
 {
-    if (kernel->marker != NULL && number == kernel->count - 1)
-        return *kernel->marker;
+    int32_t first_marker = kernel->count - kernel->marker_count;
+    if (number >= first_marker)
+        return kernel->markers[number - first_marker];
     struct node_address address = {.is_v6 = kernel->is_v6, .device = "eth0"};
     size_t last = kernel->is_v6 ? 15 : 3;
     address.bytes[0] = kernel->is_v6 ? 0xfd : 10;
@@ -21,8 +23,9 @@ static struct node_address address_of(const struct kernel *kernel, int32_t numbe
 
 int32_t kernel_number_of(const struct kernel *kernel, const struct lease *lease)
 {
-    if (kernel->marker != NULL && lease->address.bytes[0] == kernel->marker->bytes[0])
-        return kernel->count - 1;
+    for (int32_t i = 0; i < kernel->marker_count; i++)
+        if (memcmp(lease->address.bytes, kernel->markers[i].bytes, 4) == 0)
+            return kernel->count - kernel->marker_count + i;
     const uint8_t *end = lease->address.bytes + (lease->address.is_v6 ? 14 : 2);
     return (end[0] * 256 + end[1]) % kernel->count;
 }

@@ -18,8 +18,8 @@ struct kernel_address {
 
 struct kernel {
     struct kernel_address *addresses;
-    const struct node_address *marker; /* It replaces the last address; NULL: none does. */
-    int32_t count;
+    const struct node_address *markers; /* They replace the last addresses. */
+    int32_t count, marker_count;
     bool is_v6;
     bool has_rules;
     int64_t now_ms;

@@ -23,6 +23,7 @@ WHOLE_WORLD = \
 	tests/sim/whole_switching.c tests/sim/whole_switching.h \
 	tests/sim/whole_isolation.c tests/sim/whole_isolation.h tests/sim/whole_isolation_check.c tests/sim/whole_warden.c \
 	tests/sim/whole_votes.c tests/sim/whole_votes.h \
+	tests/sim/whole_model.h tests/sim/whole_staged.c \
 	tests/sim/whole_verdict.c tests/sim/whole_world.c \
 	orchestrator/core/rules/rules.c
 # What is the product's own. The links between controllers are played instead.

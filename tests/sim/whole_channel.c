@@ -6,9 +6,8 @@
 
 #include "orchestrator/actor/fresh_logins.h"
 #include "orchestrator/base/text.h"
-#include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
-#include "tests/sim/whole_database.h"
+#include "tests/sim/whole_model.h"
 #include "tests/sim/whole_switching.h"
 
 #include <stdlib.h>
@@ -70,7 +69,6 @@ struct channel {
     struct whole_shell *shell;
     struct whole_holder *holder;
     struct whole_roll *roll;
-    struct whole_positions *positions;
     struct whole_inquiry inquiry;
     struct pipe up, down;
 };
@@ -165,7 +163,7 @@ static void begin_program(struct channel *channel)
     else if (channel->program == channel_roll_program)
         channel->roll = whole_roll_begin(node, channel);
     else if (channel->program == channel_check_program)
-        channel->positions = whole_positions_begin(node, channel);
+        whole_channel_tell(channel, "ready");
     else if (channel->program != channel_ready_program)
         channel->command = whole_command_begin(node, channel);
 }
@@ -186,10 +184,9 @@ static void take_up(struct channel *channel, const struct item *item)
         whole_roll_line(channel->roll, item->text);
     else if (channel->program == channel_ready_program)
         whole_ready_line(channel->ssh->node, channel, &channel->inquiry, item->text);
-    else if (channel->positions != NULL && whole_of(channel->ssh)->profile.has_monitors)
-        whole_monitor_line(channel->ssh->node, channel, &channel->inquiry, item->text);
-    else if (channel->positions != NULL)
-        whole_positions_line(channel->positions, item->text);
+    else if (channel->program == channel_check_program)
+        whole_of(channel->ssh)
+            ->model->read_check_line(channel->ssh->node, channel, &channel->inquiry, item->text);
     else
         whole_command_line(channel->command, item->text);
 }
@@ -368,7 +365,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
 {
     (void)loop;
     (void)name;
-    if (program == channel_ready_program && (ssh == NULL || !whole_needs_readiness(whole_of(ssh))))
+    if (program == channel_ready_program &&
+        (ssh == NULL || !whole_of(ssh)->model->needs_readiness(whole_of(ssh))))
         return NULL;
     struct channel **place = ssh != NULL && ssh->is_ready && ssh->is_open ? free_place(ssh) : NULL;
     if (place == NULL)

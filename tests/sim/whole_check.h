@@ -42,6 +42,7 @@ void whole_check_entry(struct whole *whole, uint64_t index, uint64_t term,
                        const struct whole_blob *bytes);
 void whole_check_applied(struct whole_controller *controller, uint64_t index, uint64_t chain);
 void whole_check_row(struct whole_controller *controller, const struct journal_row *row);
+void whole_check_named(struct whole_controller *controller, const struct journal_row *row);
 void whole_check_began(struct whole_controller *controller); /* its quorum process */
 
 /* Is this where clients of a service are sent, and nothing under way? */

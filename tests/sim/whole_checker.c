@@ -5,10 +5,8 @@
 #include "orchestrator/checker/jobs.h"
 #include "orchestrator/checker/link_probe.h"
 #include "orchestrator/checker/reporter.h"
-#include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
-#include "tests/sim/whole_health.h"
-#include "tests/sim/whole_isolation.h"
+#include "tests/sim/whole_model.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -59,70 +57,6 @@ static void on_answer(struct whole_call *call)
     answer(call->data);
 }
 
-static bool is_reached(const struct whole_controller *c, const struct whole_node *node)
-{
-    return !whole_path_is_cut(c, node, true) && !whole_path_is_cut(c, node, false) &&
-           !node->is_down && !node->is_paused;
-}
-
-/* Where clients are sent it has to lead. */
-static bool plays_its_part(const struct whole *whole, const struct whole_node *node,
-                           int32_t service)
-{
-    return !whole->profile.has_roles[service] || node->leads[service] ||
-           (whole->profile.is_replicated && !whole->profile.checks_role) ||
-           whole->profile.is_observed[service] || !whole_check_is_active(whole, service, node);
-}
-
-/* An id is "s1/n2/c", "node/n2/c" or "vip/v1/c". All services of a crowd fare like the first one.
- */
-static int32_t service_of(const struct whole *whole, const char *id)
-{
-    if (id[0] == 'v')
-        return (id[5] - '1') % whole->profile.services;
-    return whole->crowd != NULL || id[0] == 'n' ? 0 : id[1] - '1';
-}
-
-static void look(struct run *run, const Ephor__Check *check)
-{
-    struct whole *whole = run->controller->whole;
-    struct observation *o = &run->observation;
-    const char *id = check->id;
-    bool is_node = id[0] == 'n';
-    int32_t service = service_of(whole, id);
-    const struct whole_node *node = id[0] == 'v' ? whole_server_of(whole, id[5] - '1')
-                                                 : whole_node_of(whole, strchr(id, '/') + 1);
-    enum whole_service_state state = is_node || node == NULL ? WHOLE_RUNS : node->services[service];
-    bool answers = node != NULL && is_reached(run->controller, node);
-    o->duration_us = 2 * whole->profile.path_us + sim_between(&whole->world->random, 0, 2000);
-    o->state = EPHOR__STATE__STATE_CRITICAL;
-    if (whole->health != NULL && node != NULL &&
-        whole->health->ailments[service].is_unmeasured[node->index]) {
-        o->state = EPHOR__STATE__STATE_UNKNOWN;
-        text_copy(o->reason, sizeof(o->reason), "resolve");
-    } else if (!answers && whole->profile.has_remote_checks) {
-        o->state = EPHOR__STATE__STATE_UNKNOWN;
-        text_copy(o->reason, sizeof(o->reason), "unasked");
-    } else if (!answers || state == WHOLE_HUNG) {
-        text_copy(o->reason, sizeof(o->reason), state == WHOLE_HUNG ? "hung" : "timeout");
-        o->duration_us = 1000 * (int64_t)check->timeout_ms;
-    } else if (state == WHOLE_DEAD || whole_warden_closes_ports(node)) {
-        text_copy(o->reason, sizeof(o->reason), "refused");
-    } else if (!is_node && !plays_its_part(whole, node, service)) {
-        text_copy(o->reason, sizeof(o->reason), "read only");
-    } else {
-        o->state = EPHOR__STATE__STATE_OK;
-        if (whole->health != NULL && !is_node)
-            whole_health_observe(run->controller, check, node, service, o);
-    }
-    if (!whole->is_responsive &&
-        sim_percent(&whole->world->random, 1)) { /* out of files, perhaps */
-        o->state = EPHOR__STATE__STATE_UNKNOWN;
-        text_copy(o->reason, sizeof(o->reason), "local");
-    }
-    text_copy(o->output, sizeof(o->output), o->reason);
-}
-
 static uint32_t number_of(const struct whole *whole, const char *id)
 {
     int32_t nodes = whole->profile.nodes;
@@ -145,7 +79,7 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
     *run = (struct run){.base = {.cb = cb, .data = data}};
     run->controller = process->controller;
     run->number = number_of(process->whole, check->id);
-    look(run, check);
+    process->whole->model->observe(run->controller, check, &run->observation);
     run->call =
         whole_call_in(process->whole, run->observation.duration_us, process, NULL, on_answer, run);
     run->next = checker->runs;

@@ -1,9 +1,6 @@
-/* The order program of actions/scripts/ on a node, and the commands that it runs. */
+/* The order program of actions/scripts/ on a node. The model says what its commands do. */
 #include "orchestrator/base/text.h"
-#include "tests/sim/whole.h"
-#include "tests/sim/whole_check.h"
-#include "tests/sim/whole_database.h"
-#include "tests/sim/whole_isolation.h"
+#include "tests/sim/whole_model.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,26 +14,6 @@
 #define WHOLE_NODE_FORGETS_ORDERS 0
 #endif
 
-enum { COMMAND_MAX_US = 400000, REJOIN_MAX_US = 1500000, TIMEOUT_US = 2000000, ARM_MAX_US = 50000 };
-
-struct whole_command {
-    struct whole_node *node;
-    struct channel *channel;
-    uint32_t lines;
-    uint64_t epoch, order;
-    char boot[BOOT_SIZE];
-    char verb[16];
-    struct whole_node *primary; /* of a rejoin */
-    int32_t service;
-    int64_t ready_cs, until_cs;
-    bool overlaps; /* EPHOR_ORDER_OVERLAPS */
-    bool is_repair;
-    bool hangs; /* until its timeout, before or after it has had its effect */
-    bool ends_role, has_watchdog;
-    int64_t grace_ms; /* It arms the node, unless this is 0. */
-    int64_t argc;
-};
-
 struct whole_command *whole_command_begin(struct whole_node *node, struct channel *channel)
 {
     struct whole_command *command = whole_alloc(node->whole, sizeof(*command));
@@ -45,8 +22,8 @@ struct whole_command *whole_command_begin(struct whole_node *node, struct channe
     command->channel = channel;
     command->ready_cs = whole_node_uptime_cs(node);
     whole_node_boot_id(node, boot);
-    snprintf(line, sizeof(line), "ready %lld %s %llu%s cluster", (long long)command->ready_cs, boot,
-             (unsigned long long)node->epoch, node->whole->isolation != NULL ? ",roles" : "");
+    snprintf(line, sizeof(line), "ready %lld %s %llu,roles cluster", (long long)command->ready_cs,
+             boot, (unsigned long long)node->epoch);
     whole_channel_tell(channel, line);
     return command;
 }
@@ -67,15 +44,15 @@ static void parse_role(struct whole_command *command, const char *line)
     command->ends_role = strstr(line, " ends") != NULL;
 }
 
-/* EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC */
+/* EPOCH BOOT UNTIL ORDER KEY TIMEOUT ARGC PARAMC */
 static bool parse_command(struct whole_command *command, const char *line)
 {
     char copy[CHANNEL_LINE_MAX + 1];
     char *save = NULL;
-    const char *words[7];
-    int64_t epoch, order;
+    const char *words[8];
+    int64_t epoch, order, argc, paramc;
     text_copy(copy, sizeof(copy), line);
-    for (int i = 0; i < 7; i++) {
+    for (int i = 0; i < 8; i++) {
         words[i] = strtok_r(i == 0 ? copy : NULL, " ", &save);
         if (words[i] == NULL)
             return false;
@@ -83,8 +60,10 @@ static bool parse_command(struct whole_command *command, const char *line)
     if (!text_parse_int(words[0], 0, INT64_MAX, &epoch) ||
         !text_parse_int(words[2], 0, INT64_MAX, &command->until_cs) ||
         !text_parse_int(words[3], 0, INT64_MAX, &order) ||
-        !text_parse_int(words[6], 0, 8, &command->argc))
+        !text_parse_int(words[6], 1, WHOLE_COMMAND_WORDS, &argc) ||
+        !text_parse_int(words[7], 0, WHOLE_COMMAND_WORDS - argc, &paramc))
         return false;
+    command->word_count = (int32_t)(argc + paramc);
     command->is_repair = strstr(line, " repair") != NULL;
     parse_role(command, line);
     command->epoch = (uint64_t)epoch;
@@ -100,67 +79,18 @@ static void report_end(struct whole_command *command, const char *line)
     whole_channel_end(command->channel);
 }
 
-/* False: it fails. A member that leads goes on to do so through a restart. */
-static bool do_verb(const struct whole_command *command)
-{
-    struct whole_node *node = command->node;
-    int32_t service = command->service;
-    const char *verb = command->verb;
-    bool is_promotion = strcmp(verb, "promote") == 0;
-    if (is_promotion && node->services[service] != WHOLE_RUNS)
-        return false;
-    if (command->primary != NULL)
-        return whole_database_rejoin(node, command->primary, command->overlaps);
-    whole_trace(node->whole, "%s: %s of s%d", node->name, verb, service + 1);
-    if (strcmp(verb, "detach") == 0)
-        return whole_database_detach(node);
-    if (strcmp(verb, "demote") == 0 && node->whole->isolation != NULL)
-        node->services[service] = WHOLE_RUNS; /* The scripts start a halted server as a standby. */
-    node->is_self_started[service] &= strcmp(verb, "stop") != 0 && strcmp(verb, "demote") != 0;
-    if (is_promotion || strcmp(verb, "demote") == 0) {
-        node->leads[service] = is_promotion;
-        whole_database_set_role(node, is_promotion);
-    } else {
-        bool runs = strcmp(verb, "stop") != 0 && !node->is_broken[service];
-        node->services[service] = runs ? WHOLE_RUNS : WHOLE_DEAD;
-    }
-    return true;
-}
-
 static void on_command_end(struct whole_call *call)
 {
     struct whole_command *command = call->data;
     struct whole_node *node = command->node;
     struct whole_done *done = &node->done[command->service];
-    int status =
-        sim_percent(&call->whole->world->random, call->whole->is_responsive ? 0 : 8) ? 1 : 0;
+    int status = call->whole->model->end_command(command);
     char line[32];
-    if (command->hangs)
-        status = sim_percent(&call->whole->world->random, 50);
-    if (status == 0 && !do_verb(command))
-        status = 1;
-    if (command->hangs)
-        status = 124;
-    if (status == 0 && command->ends_role)
-        whole_warden_note_stop(node, command->order);
     if (done->order == command->order && !command->is_repair)
         done->status = status;
     done->end_cs = whole_node_uptime_cs(node);
     snprintf(line, sizeof(line), "exit %d", status);
     report_end(command, line);
-}
-
-/* Where healthy services may be restarted, these are down meanwhile. A database without timelines
- * comes back read-only. */
-static void interrupt_service(const struct whole_command *command)
-{
-    struct whole_node *node = command->node;
-    enum whole_scenario scenario = node->whole->profile.scenario;
-    if (scenario != WHOLE_ROLLS && scenario != WHOLE_DATABASES && scenario != WHOLE_HEALTH &&
-        node->whole->isolation == NULL)
-        return;
-    node->services[command->service] = WHOLE_DEAD;
-    whole_database_boot(node);
 }
 
 static void carry_out(struct whole_command *command);
@@ -170,19 +100,12 @@ static void on_lock(struct whole_call *call)
     carry_out(call->data);
 }
 
-static bool hangs(struct whole *whole)
-{
-    return whole->isolation != NULL && !whole->is_responsive &&
-           sim_percent(&whole->world->random, 8);
-}
-
 static void on_arm(struct whole_call *call)
 {
     struct whole_command *command = call->data;
     report_end(command, whole_node_uptime_cs(call->node) >= command->until_cs
                             ? "late"
-                            : whole_warden_arm(call->node, command->order, command->grace_ms,
-                                               command->has_watchdog));
+                            : call->whole->model->arm(command));
 }
 
 /* One order at a time for each key, apart from arming. */
@@ -206,10 +129,8 @@ static void carry_out(struct whole_command *command)
                  (unsigned long long)node->epoch);
         report_end(command, text);
     } else if (command->grace_ms != 0) {
-        whole_call_in(whole,
-                      hangs(whole) ? TIMEOUT_US : sim_between(&whole->world->random, 0, ARM_MAX_US),
-                      NULL, node, on_arm, command);
-    } else if (node->warden.is_expired && !command->ends_role) {
+        whole_call_in(whole, whole->model->begin_command(command), NULL, node, on_arm, command);
+    } else if (whole->model->has_role_expired(node, command->service) && !command->ends_role) {
         report_end(command, "refused the role has expired");
     } else if (last > command->order) {
         report_end(command, "refused a newer order was carried out");
@@ -225,15 +146,7 @@ static void carry_out(struct whole_command *command)
             *done =
                 (struct whole_done){.order = command->order, .epoch = command->epoch, .status = -1};
         whole->totals->commands++;
-        whole_check_command(node, command->service, command->is_repair ? 0 : command->order,
-                            command->verb, command->epoch);
-        if (strcmp(command->verb, "restart") == 0)
-            interrupt_service(command);
-        int64_t most_us = command->primary != NULL ? REJOIN_MAX_US : COMMAND_MAX_US;
-        command->hangs = hangs(whole);
-        *busy_us =
-            whole->world->now_us +
-            (command->hangs ? TIMEOUT_US : sim_between(&whole->world->random, 1000, most_us));
+        *busy_us = whole->world->now_us + whole->model->begin_command(command);
         whole_call_in(whole, *busy_us - whole->world->now_us, NULL, node, on_command_end, command);
     }
 }
@@ -245,11 +158,9 @@ void whole_command_line(struct whole_command *command, const char *line)
             report_end(command, "refused malformed numbers");
         return;
     }
-    if (command->lines == 2)
-        text_copy(command->verb, sizeof(command->verb),
-                  text_starts_with(line, "ocf:") ? line + 4 : line);
-    if (command->lines == 3)
-        command->primary = whole_node_of(command->node->whole, line);
-    if (command->lines == command->argc + 1)
+    if (command->lines - 1 > (uint32_t)command->word_count)
+        return;
+    command->words[command->lines - 2] = line;
+    if (command->lines - 1 == (uint32_t)command->word_count)
         carry_out(command);
 }

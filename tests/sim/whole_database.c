@@ -10,6 +10,7 @@
 #include "tests/sim/whole_sites.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -300,14 +301,8 @@ bool whole_database_detach(struct whole_node *node)
 
 /* ---- the position command, under the program for checks */
 
-struct whole_positions {
-    struct whole_node *node;
-    struct channel *channel;
-    int64_t number; /* of the question whose command comes next; 0: none */
-};
-
 struct question {
-    struct whole_positions *positions;
+    struct channel *channel;
     int64_t number;
 };
 
@@ -341,7 +336,7 @@ static void format_position(const struct whole_node *node, char *text, size_t si
 static void on_question(struct whole_call *call)
 {
     const struct question *question = call->data;
-    struct channel *channel = question->positions->channel;
+    struct channel *channel = question->channel;
     long long number = question->number;
     char position[400], line[440];
     if (runs(call->node)) {
@@ -356,29 +351,17 @@ static void on_question(struct whole_call *call)
     whole_channel_tell(channel, line);
 }
 
-struct whole_positions *whole_positions_begin(struct whole_node *node, struct channel *channel)
-{
-    struct whole_positions *positions = whole_alloc(node->whole, sizeof(*positions));
-    positions->node = node;
-    positions->channel = channel;
-    whole_channel_tell(channel, "ready");
-    return positions;
-}
-
 /* "NUMBER SECONDS 1", then "position" */
-void whole_positions_line(struct whole_positions *positions, const char *line)
+void whole_positions_line(struct whole_node *node, struct channel *channel,
+                          struct whole_inquiry *inquiry, const char *line)
 {
-    struct whole_node *node = positions->node;
-    char word[24];
-    if (positions->number == 0) {
-        text_copy(word, sizeof(word), line);
-        word[strcspn(word, " ")] = '\0';
-        text_parse_int(word, 1, INT64_MAX, &positions->number);
+    if (inquiry->number == 0) {
+        inquiry->number = strtol(line, NULL, 10);
         return;
     }
     struct question *question = whole_alloc(node->whole, sizeof(*question));
-    *question = (struct question){positions, positions->number};
-    positions->number = 0;
+    *question = (struct question){channel, inquiry->number};
+    inquiry->number = 0;
     int64_t takes_us = node->services[0] == WHOLE_HUNG
                            ? 2000000
                            : sim_between(&node->whole->world->random, 1000, 50000);

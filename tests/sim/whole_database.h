@@ -4,6 +4,7 @@
 #ifndef TESTS_SIM_WHOLE_DATABASE_H
 #define TESTS_SIM_WHOLE_DATABASE_H
 
+#include "tests/sim/whole_model.h"
 #include "tests/sim/whole_step.h"
 
 enum { WHOLE_WRITES = 2048, WHOLE_BRANCHES = 256 };
@@ -61,8 +62,8 @@ bool whole_database_detach(struct whole_node *node);
 void whole_database_receive(struct whole_node *standby);
 bool whole_database_can_commit(const struct whole_node *node);
 
-struct whole_positions *whole_positions_begin(struct whole_node *node, struct channel *channel);
-void whole_positions_line(struct whole_positions *positions, const char *line);
+void whole_positions_line(struct whole_node *node, struct channel *channel,
+                          struct whole_inquiry *inquiry, const char *line);
 
 /* Faults, and careless administration. */
 void whole_database_set_stalled(struct whole_node *node, bool is_stalled);

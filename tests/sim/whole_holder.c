@@ -3,11 +3,9 @@
  * timeout that reaches the kernel late is only safe because the holder corrects it at once. It
  * outlives its channel for as long as it has something to do. */
 #include "actions/node/holder_stage.h"
-#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
-#include "tests/sim/whole.h"
 #include "tests/sim/whole_check.h"
-#include "tests/sim/whole_isolation.h"
+#include "tests/sim/whole_model.h"
 #include "tests/sim/whole_ports.h"
 
 #include <arpa/inet.h>
@@ -49,10 +47,10 @@ struct whole_holder {
     bool is_performed; /* The need is, and the holder has not got the result yet. */
     bool is_sleeping;  /* A line does not have to wait for the call. */
     bool has_stalled, is_ended;
-    bool is_hung_up;         /* It knows that its channel has ended. */
-    bool must_recheck;       /* The files have changed. */
-    const char *line, *hold; /* the line that it carries out, and the newest "hold"; "": none */
-    bool had[WHOLE_VIPS];    /* Its lease lasted when the lock was taken. */
+    bool is_hung_up;          /* It knows that its channel has ended. */
+    bool must_recheck;        /* The files have changed. */
+    const char *line, *hold;  /* the line that it carries out, and the newest "hold"; "": none */
+    bool had[WHOLE_VIPS_MAX]; /* Its lease lasted when the lock was taken. */
     char *answer;
     size_t answer_size;
 };
@@ -162,7 +160,7 @@ static void note_answer(struct whole_holder *h)
     if (!is_same && !text_starts_with(h->answer, "held "))
         return;
     whole->totals->lines++;
-    whole_warden_note_answer(node, h->line);
+    whole->model->note_lease_line(node, h->line);
     for (int32_t v = 0; v < whole->profile.vips; v++)
         if (!kernel_has(&node->kernel, v + 1) && !node->addresses[v].is_foreign &&
             names(h, h->line, '-', v))
@@ -539,13 +537,21 @@ struct whole_holder *whole_holder_begin(struct whole_node *node, struct channel 
     return h;
 }
 
-static const struct node_address *make_marker(struct whole *whole)
+/* The markers of roles are the last addresses. */
+static void add_markers(struct whole *whole, struct kernel *kernel)
 {
-    struct lease_name name = lease_name_of(WHOLE_ROLE_ADDRESS, INTERFACE_NONE);
-    struct node_address *marker = whole_alloc(whole, sizeof(*marker));
-    inet_pton(AF_INET, name.address, marker->bytes);
-    text_copy(marker->device, sizeof(marker->device), name.interface);
-    return marker;
+    struct node_address *markers = whole_alloc(whole, WHOLE_VIPS_MAX * sizeof(*markers));
+    for (int32_t v = 0; v < whole->profile.vips; v++) {
+        char address[ADDRESS_SIZE];
+        if (!text_starts_with(whole->words[v], "127."))
+            continue;
+        struct node_address *marker = &markers[kernel->marker_count++];
+        text_format(address, sizeof(address), "%.*s", (int)strcspn(whole->words[v], "@"),
+                    whole->words[v]);
+        inet_pton(AF_INET, address, marker->bytes);
+        text_copy(marker->device, sizeof(marker->device), "lo");
+    }
+    kernel->markers = markers;
 }
 
 void whole_holder_boot(struct whole_node *node)
@@ -555,9 +561,9 @@ void whole_holder_boot(struct whole_node *node)
     node->has_program = sim_percent(&node->whole->world->random, profile->programs);
     node->kernel = (struct kernel){
         .addresses = whole_alloc(node->whole, (size_t)count * sizeof(struct kernel_address)),
-        .marker = profile->has_role_lease ? make_marker(node->whole) : NULL,
         .count = count,
         .is_v6 = profile->is_v6};
+    add_markers(node->whole, &node->kernel);
     node->locker = node->port = NULL;
     memset(node->holders, 0, sizeof(node->holders));
 }

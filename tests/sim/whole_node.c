@@ -150,7 +150,7 @@ void whole_node_continue(struct whole_node *node)
     if (!node->is_paused)
         return;
     whole_trace(node->whole, "%s continues", node->name);
-    for (int32_t v = 0; v < WHOLE_VIPS && node->is_hung; v++)
+    for (int32_t v = 0; v < WHOLE_VIPS_MAX && node->is_hung; v++)
         node->addresses[v].is_there &= whole_node_holds(node, v);
     if (!node->is_hung)
         node->boot_us += node->whole->world->now_us - node->paused_us;
@@ -308,8 +308,8 @@ struct hold { /* a line, while it is carried out */
     int64_t until_cs, cap_cs;
     uint32_t count;
     char words[WORDS_MAX][WHOLE_WORD + 1];
-    bool leaves[WHOLE_VIPS];      /* named as what is to be gone */
-    int64_t opens_cs[WHOLE_VIPS]; /* until when to open the guard for the next holder; 0: not */
+    bool leaves[WHOLE_VIPS_MAX];      /* named as what is to be gone */
+    int64_t opens_cs[WHOLE_VIPS_MAX]; /* until when to open the guard for the next holder; 0: not */
 };
 
 static int64_t date_of(const char *word)

@@ -2,7 +2,7 @@
 #ifndef TESTS_SIM_WHOLE_SWITCHING_H
 #define TESTS_SIM_WHOLE_SWITCHING_H
 
-#include "tests/sim/whole.h"
+#include "tests/sim/whole_model.h"
 
 void whole_switching_choose(struct whole *whole);
 bool whole_switching_run(struct whole *whole); /* Returns whether random faults follow. */
@@ -11,10 +11,6 @@ void whole_switching_boot(struct whole_node *node);
 /* Only services whose members are probed need the readiness program. */
 bool whole_needs_readiness(const struct whole *whole);
 
-struct whole_inquiry { /* of ready.sh, or of the monitors in check.sh */
-    long number;       /* of the check whose words come next */
-    int32_t foreign;   /* an address that is there, plus 1 */
-};
 void whole_ready_line(struct whole_node *node, struct channel *channel,
                       struct whole_inquiry *inquiry, const char *line);
 void whole_monitor_line(struct whole_node *node, struct channel *channel,

@@ -10,6 +10,7 @@
 #include "tests/sim/whole_forks.h"
 #include "tests/sim/whole_health.h"
 #include "tests/sim/whole_isolation.h"
+#include "tests/sim/whole_model.h"
 #include "tests/sim/whole_ports.h"
 #include "tests/sim/whole_sites.h"
 #include "tests/sim/whole_switching.h"
@@ -28,9 +29,11 @@ struct whole_node *whole_node_of(struct whole *whole, const char *name)
 
 int32_t whole_vip_of(const struct whole *whole, const char *word)
 {
-    if (text_starts_with(word, "127."))
-        return whole_role_vip(whole);
-    return strncmp(word, "10.0.0.", 7) == 0 ? word[7] - '1' : -1;
+    size_t size = strcspn(word, "@ ");
+    for (int32_t v = 0; v < whole->profile.vips; v++)
+        if (strncmp(whole->words[v], word, size) == 0 && whole->words[v][size] == '@')
+            return v;
+    return -1;
 }
 
 int32_t whole_role_vip(const struct whole *whole)
@@ -48,7 +51,7 @@ static void name_vips(struct whole *whole)
             text_format(whole->words[v], WHOLE_WORD, "10.0.0.%d@eth0", v + 1);
 }
 
-static struct whole *whole_in(struct sim_world *world, void *totals)
+struct whole *whole_of_world(struct sim_world *world, void *totals)
 {
     if (world->above_data != NULL)
         return world->above_data;
@@ -61,7 +64,7 @@ static struct whole *whole_in(struct sim_world *world, void *totals)
     return whole;
 }
 
-static void clear(struct whole *whole)
+void whole_clear(struct whole *whole)
 {
     for (uint32_t id = 0; id <= WHOLE_CONTROLLERS; id++)
         whole_controller_close(&whole->controllers[id]);
@@ -70,6 +73,7 @@ static void clear(struct whole *whole)
     whole_check_reset(whole->check);
     whole_clear_arena(whole);
     whole->fds = 0;
+    whole->file = 0;
     snprintf(whole->author, sizeof(whole->author), "ann");
     whole->database = NULL;
     whole->crowd = NULL;
@@ -91,12 +95,12 @@ static void clear(struct whole *whole)
     whole->snapshots = NULL;
 }
 
-static void close_world(struct sim_world *world)
+void whole_close(struct sim_world *world)
 {
     struct whole *whole = world->above_data;
     if (whole == NULL)
         return;
-    clear(whole);
+    whole_clear(whole);
     while (whole->spare != NULL) {
         void *chunk = whole->spare;
         memcpy(&whole->spare, chunk, sizeof(void *)); /* its first member is the next one */
@@ -109,7 +113,7 @@ static void close_world(struct sim_world *world)
     world->above_data = NULL;
 }
 
-static void found_nodes(struct whole *whole)
+void whole_found_nodes(struct whole *whole)
 {
     struct sim_random *random = &whole->world->random;
     int64_t skew = whole->world->profile.skew_ppm;
@@ -210,17 +214,19 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
                 int64_t seconds)
 {
     struct sim_world *world = whole->world;
-    clear(whole);
+    whole_clear(whole);
+    whole->model = &whole_staged_model;
     sim_world_begin(world, seed, servers);
     whole->controllers_count = (int32_t)servers;
     whole->profile.scenario = scenario;
     sim_profile_draw(world);
     whole_profile_draw(whole);
+    whole->follows_state = whole->crowd == NULL && whole->forks == NULL;
     sim_trace_profile(world);
     tell_profile(whole);
     name_vips(whole);
     whole_policies_make(whole);
-    found_nodes(whole);
+    whole_found_nodes(whole);
     whole_database_begin(whole);
     for (uint32_t id = 1; id <= servers; id++)
         whole_controller_init(whole, id);
@@ -334,7 +340,7 @@ static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines
     static bool run_##word(struct sim_world *world, uint64_t seed, uint32_t servers, \
                            int64_t seconds, void *totals)                            \
     {                                                                                \
-        return run(whole_in(world, totals), kind, seed, servers, seconds);           \
+        return run(whole_of_world(world, totals), kind, seed, servers, seconds);     \
     }
 SCENARIO(general, WHOLE_GENERAL)
 SCENARIO(rolls, WHOLE_ROLLS)
@@ -360,7 +366,7 @@ SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
 #define SUITE(word, list)                                                        \
-    .name = "whole", .scenario = #word, .run = run_##word, .close = close_world, \
+    .name = "whole", .scenario = #word, .run = run_##word, .close = whole_close, \
     .servers_max = WHOLE_CONTROLLERS, .totals = list##_totals,                   \
     .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
 static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
