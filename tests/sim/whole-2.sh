@@ -17,6 +17,8 @@ done
 ./whole --servers 2 --scenario discovery --seed 12290057114 || exit 1
 # The same, and the controller that kept the address then becomes the leader.
 ./whole --servers 2 --seed 2035910758039 || exit 1
+# A sole voter wins a term, and its disk fails again before it has committed anything.
+./whole --servers 2 --scenario discovery --seconds 30 --seed 1798969291107 || exit 1
 # The cause of a failure changes while its member is UNKNOWN.
 ./whole --servers 2 --scenario gray --seed 61000107 || exit 1
 # An active/active service is measured again in the entry that moves its address.
