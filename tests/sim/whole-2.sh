@@ -19,6 +19,7 @@ done
 ./whole --servers 2 --seed 2035910758039 || exit 1
 # A sole voter wins a term, and its disk fails again before it has committed anything.
 ./whole --servers 2 --scenario discovery --seconds 30 --seed 1798969291107 || exit 1
+./whole --servers 2 --scenario sole_disk --seeds 10 || exit 1
 # The cause of a failure changes while its member is UNKNOWN.
 ./whole --servers 2 --scenario gray --seed 61000107 || exit 1
 # An active/active service is measured again in the entry that moves its address.

@@ -4,6 +4,8 @@
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_sites.h"
 
+#include <string.h>
+
 enum { LINK_SETS = 7, STEP_MS = 10, CUT_MS = 25000, HEALED_MS = 8000, HOMEWARD_MS = 45000 };
 
 /* A lease below the first may end while a leader in another site hands over. */
@@ -39,6 +41,9 @@ enum {
 
 static const struct leader *leader_of(const struct whole *whole)
 {
+    static const struct leader away = {AWAY, false, false};
+    if (whole->profile.scenario == WHOLE_LATE_RESTART)
+        return &away;
     return &leaders[whole->world->seed / LINK_SETS % LEADERS];
 }
 
@@ -145,4 +150,60 @@ void whole_cuts_run(struct whole *whole)
     if (whole->totals->commands != before.commands || whole->totals->fences != before.fences)
         sim_broken(whole->world, "NEVER-WORSE",
                    "a healthy member got a command, or was switched off");
+}
+
+/* ---- the scenario "late_restart", for five controllers
+ *
+ * This is a known fault of the rules, so each seed breaks NEVER-WORSE. The leader is cut off from
+ * the site of the service and gives up the two controllers there. Its own site then outvotes the
+ * third one, and the restart of a healthy member is decided. Only a report that the node is
+ * unreachable would abandon that restart. If the lead first passes to the third site, which reaches
+ * the node, the new leader executes it without waiting for results of the checks. */
+
+enum { SLOW_LEASE_MS = 20000, GIVEN_UP_MS = 1500, STAGE_MS = 3000 };
+
+/* With a long lease, the checks miss the holder before the leader's actor does. */
+void whole_late_restart_choose(struct whole *whole)
+{
+    whole_sites_choose(whole);
+    whole->world->profile.heartbeat_ms = 50;
+    whole->profile.lease_ms = whole->profile.guarded_lease_ms = SLOW_LEASE_MS;
+    whole->profile.synchronous = 0;
+}
+
+static bool is_restart_pending(struct whole_node *node)
+{
+    const struct whole_controller *leader = whole_leader(node->whole);
+    return leader != NULL &&
+           core_member(whole_machine_of(leader)->core, node->index)->step == STEP_RESTARTING;
+}
+
+void whole_late_restart_run(struct whole *whole)
+{
+    whole_sites_settle(whole);
+    if (whole->world->violated != NULL)
+        return;
+    struct whole_node *node = whole_server_of(whole, 0);
+    uint8_t home = whole_sites_serving(whole);
+    const uint64_t order = node->done[0].order;
+    /* A leader that has been away for long would return to the service during the trap. */
+    for (int ms = 0; ms < HOMEWARD_MS && !leads_in(whole, home); ms += 1000)
+        watch(node, 1000);
+    place_leader(node, home);
+    /* The controllers are given up first, so that the decision waits only for the checks. */
+    whole_sites_set_link(whole, EAST, WEST, true);
+    memset(whole->cut_to, 0, sizeof(whole->cut_to));
+    memset(whole->cut_from, 0, sizeof(whole->cut_from));
+    watch(node, GIVEN_UP_MS);
+    for (uint8_t id = home == EAST ? WEST : EAST; id <= whole->controllers_count; id += 3)
+        whole->cut_to[id][node->index] = whole->cut_from[id][node->index] = true;
+    for (int ms = 0; ms < STAGE_MS && !is_restart_pending(node); ms += STEP_MS)
+        watch(node, STEP_MS);
+    whole_sites_set_link(whole, EAST, WEST, true);
+    if (whole_leader(whole) != NULL)
+        engine_transfer(whole_leader(whole)->engine, THIRD);
+    watch(node, STAGE_MS);
+    whole_sites_set_link(whole, EAST, WEST, false);
+    if (node->done[0].order != order)
+        sim_broken(whole->world, "NEVER-WORSE", "the new leader restarts a healthy member");
 }

@@ -225,6 +225,9 @@ static const struct kind fenced_kinds[] = {{"takeover", takeover_run_tie_breaker
 
 static const struct kind *kind_of(const struct whole *whole)
 {
+    static const struct kind sole_disk = {"sole disk", takeover_run_sole_disk, true};
+    if (whole->profile.scenario == WHOLE_SOLE_DISK)
+        return &sole_disk;
     if (whole->profile.scenario == WHOLE_FENCED_PAIR)
         return &fenced_kinds[whole->world->seed % (sizeof(fenced_kinds) / sizeof(fenced_kinds[0]))];
     return &kinds[whole->world->seed % (sizeof(kinds) / sizeof(kinds[0]))];

@@ -38,5 +38,6 @@ void takeover_run_tie_breaker(const struct stage *first);
 void takeover_run_by_hand(const struct stage *first);
 void takeover_run_harmless(const struct stage *first);
 void takeover_run_storm(const struct stage *s);
+void takeover_run_sole_disk(const struct stage *s);
 
 #endif

@@ -14,8 +14,10 @@
  * - sites: drills and random faults of two sites and a third one with a controller.
  * - providers: the API of the cloud fails before or during a planned move.
  * - cuts: each cut between those sites, with each leader and timing.
+ * - late_restart: a known fault, in which a new leader executes a restart that a cut has caused.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
+ * - sole_disk: the disk of a sole voter fails again just after its election.
  * - votes: controllers stop, lose their disks or stay away, and lose their votes.
  * - forks: both controllers of a pair may go on alone, with a database.
  * - switching: services already run when Ephor arrives, and nodes start them when they boot.
@@ -105,7 +107,9 @@ void whole_scenario_choose(struct whole *whole)
         whole_sites_choose(whole);
     else if (scenario == WHOLE_CUTS)
         whole_cuts_choose(whole);
-    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
+    else if (scenario == WHOLE_LATE_RESTART)
+        whole_late_restart_choose(whole);
+    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR || scenario == WHOLE_SOLE_DISK)
         whole_pair_choose(whole);
     else if (scenario == WHOLE_VOTES)
         whole_votes_choose(whole);

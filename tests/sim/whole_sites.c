@@ -23,7 +23,8 @@ struct whole_sites {
 
 static bool has_sites(const struct whole *whole)
 {
-    return whole->profile.scenario == WHOLE_SITES || whole->profile.scenario == WHOLE_CUTS;
+    return whole->profile.scenario == WHOLE_SITES || whole->profile.scenario == WHOLE_CUTS ||
+           whole->profile.scenario == WHOLE_LATE_RESTART;
 }
 
 static uint8_t site_of_node(int32_t node)
@@ -272,7 +273,7 @@ static void run_drill(struct whole *whole, enum drill drill)
 
 static bool is_drill(const struct whole *whole)
 {
-    return whole->world->seed % 2 == 0 || whole->profile.scenario == WHOLE_CUTS;
+    return whole->world->seed % 2 == 0 || whole->profile.scenario != WHOLE_SITES;
 }
 
 static enum drill drill_of(const struct whole *whole)

@@ -23,9 +23,11 @@ void whole_sites_set_link(struct whole *whole, uint8_t one, uint8_t other, bool 
 /* Returns the site in which clients are served, at both of its addresses, or NO_SITE. */
 uint8_t whole_sites_serving(struct whole *whole);
 
-/* The scenario of whole_cuts.c. */
+/* The scenarios of whole_cuts.c. */
 void whole_cuts_choose(struct whole *whole);
 void whole_cuts_run(struct whole *whole);
+void whole_late_restart_choose(struct whole *whole);
+void whole_late_restart_run(struct whole *whole);
 
 /* The remaining functions do nothing in other scenarios. */
 void whole_sites_fill_policy(struct whole *whole, Ephor__Policy *policy);

@@ -200,6 +200,44 @@ void takeover_run_by_hand(const struct stage *first)
     repeat(first, fail_without_gateway);
 }
 
+/* ---- the scenario "sole_disk" */
+
+/* The disk stays broken until the server is started. */
+static void break_disk(struct sim_world *world, struct sim_server *server)
+{
+    int64_t down_us = world->profile.down_us;
+    world->profile.down_us = WHOLE_NEVER_US;
+    sim_server_fail(world, server);
+    world->profile.down_us = down_us;
+}
+
+/* The disk of a sole voter works just long enough to store its vote. It wins terms in which it
+ * never commits an entry, and has to go on extending leases in the last term in which it did. */
+void takeover_run_sole_disk(const struct stage *s)
+{
+    struct sim_world *world = s->whole->world;
+    struct sim_server *server = s->near->server;
+    set_outage(s->standby, POWER, true);
+    stage_watch(s, stage_between(s, 1000, 4000), "the standby lost power");
+    request(s->near, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, false);
+    stage_watch(s, SERVED_MS, "the takeover by hand");
+    break_disk(world, server);
+    stage_watch(s, stage_between(s, 100, 2000), "the disk failed");
+    for (int64_t left = stage_between(s, 1, ROUNDS_MAX); left > 0; left--) {
+        sim_server_start(world, server);
+        for (int i = 0; i < 100000 && raft_role(server->raft) != RAFT_LEADER; i++)
+            sim_world_run_until(world, world->now_us + 50);
+        break_disk(world, server);
+        stage_watch(s, stage_between(s, 1500, 4000), "the disk failed again");
+        if (s->active->epoch >= raft_term(server->raft))
+            sim_broken(world, "LIVENESS", "the trap has missed the moment after the election");
+    }
+    sim_server_start(world, server);
+    stage_watch(s, 2000, "the disk was repaired");
+    set_outage(s->standby, POWER, false);
+    await_pair(s);
+}
+
 /* ---- failures that clients must not notice */
 
 static void set_gateway_away(const struct stage *s, bool is_away)

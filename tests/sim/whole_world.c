@@ -244,10 +244,12 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_removal_run(whole);
     else if (scenario == WHOLE_PROMISES)
         whole_promises_run(whole);
-    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR)
+    else if (scenario == WHOLE_PAIR || scenario == WHOLE_FENCED_PAIR || scenario == WHOLE_SOLE_DISK)
         whole_pair_run(whole);
     else if (scenario == WHOLE_CUTS)
         whole_cuts_run(whole);
+    else if (scenario == WHOLE_LATE_RESTART)
+        whole_late_restart_run(whole);
     else if (scenario == WHOLE_VOTES)
         whole_votes_run(whole);
     else if (scenario == WHOLE_FORKS)
@@ -352,11 +354,13 @@ SCENARIO(removal, WHOLE_REMOVAL)
 SCENARIO(promises, WHOLE_PROMISES)
 SCENARIO(sites, WHOLE_SITES)
 SCENARIO(cuts, WHOLE_CUTS)
+SCENARIO(late_restart, WHOLE_LATE_RESTART)
 SCENARIO(discovery, WHOLE_DISCOVERY)
 SCENARIO(health, WHOLE_HEALTH)
 SCENARIO(gray, WHOLE_GRAY)
 SCENARIO(pair, WHOLE_PAIR)
 SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
+SCENARIO(sole_disk, WHOLE_SOLE_DISK)
 SCENARIO(votes, WHOLE_VOTES)
 SCENARIO(forks, WHOLE_FORKS)
 SCENARIO(switching, WHOLE_SWITCHING)
@@ -375,13 +379,17 @@ static const struct sim_suite discovery = {SUITE(discovery, discovery), .is_scri
                                            .next = &crowd};
 static const struct sim_suite sites = {SUITE(sites, sites), .is_scripted = true,
                                        .next = &discovery};
-static const struct sim_suite cuts = {SUITE(cuts, cuts), .is_scripted = true, .next = &sites};
+static const struct sim_suite late = {SUITE(late_restart, cuts), .is_scripted = true,
+                                      .next = &sites};
+static const struct sim_suite cuts = {SUITE(cuts, cuts), .is_scripted = true, .next = &late};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
                                           .next = &cuts};
 static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &promises};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
                                         .next = &forks};
-static const struct sim_suite votes = {SUITE(votes, votes), .is_scripted = true, .next = &fenced};
+static const struct sim_suite sole = {SUITE(sole_disk, votes), .is_scripted = true,
+                                      .next = &fenced};
+static const struct sim_suite votes = {SUITE(votes, votes), .is_scripted = true, .next = &sole};
 static const struct sim_suite pair = {SUITE(pair, pair), .is_scripted = true, .next = &votes};
 static const struct sim_suite removal = {SUITE(removal, removal), .is_scripted = true,
                                          .next = &pair};
