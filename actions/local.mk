@@ -8,7 +8,7 @@ SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
 	actions/scripts/bgp.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh \
 	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/expiry.sh \
-	actions/scripts/nat.sh actions/scripts/host_figures.sh actions/scripts/host.sh
+	actions/scripts/nat.sh actions/scripts/host_figures.sh actions/scripts/host.sh actions/scripts/limit.sh
 EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 
 # Lines of text as those of a C string; "?" because of trigraphs.
@@ -19,9 +19,9 @@ actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
 	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
-	    "order memory agent role order" \
-	    "ready memory agent bgp ready" "roll memory roll" \
-	    "check memory agent host_figures host check" "start start" "watch memory watch"; do \
+	    "order memory limit agent role order" \
+	    "ready memory limit agent bgp ready" "roll memory roll" \
+	    "check memory limit agent host_figures host check" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
 	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \

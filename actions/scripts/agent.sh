@@ -90,7 +90,7 @@ count_copies() { # [logged] -> $copies: sole, replicated or unknown
     [ "${EPHOR_SCORE:+$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE}" = linbit:drbd ] || return 0
     if [ -e "$waiting" ]; then copies=sole; else copies=unknown waiting=''; fi
     volumes=0 replicas=0 object='' previous=''
-    for word in $(timeout 20 drbdsetup events2 --now "$OCF_RESKEY_drbd_resource" 2>/dev/null </dev/null); do
+    for word in $(run_limited 20 drbdsetup events2 --now "$OCF_RESKEY_drbd_resource" 2>/dev/null </dev/null); do
         [ "$previous" != exists ] || object=$word
         previous=$word
         case "$object $word" in

@@ -30,12 +30,12 @@ ask_router() { # NAME=SOCKET COMMAND -> $said
     bird=*) set -- birdc -r -s "${1#*=}" "$2" ;;
     *) set -- vtysh --vty_socket "${1#*=}" -d bgpd -c "$2" ;;
     esac
-    said=$(${limit:+timeout 3} "$@" 2>/dev/null </dev/null)
+    said=$(run_limited 3 "$@" 2>/dev/null </dev/null)
 }
 # Prints FAMILY,up|down,SESSION,NAME=SOCKET for each session, or "silent" if the daemon hangs or has no peers.
 list_sessions() { # NAME=SOCKET
     case $1 in bird=*) ask_router $1 'show protocols all' ;; *) ask_router $1 'show bgp summary json' ;; esac
-    case $? in 0) ;; 124 | 143) say silent; return ;; *) return ;; esac
+    case $? in 0) ;; 124) say silent; return ;; *) return ;; esac
     say "$said" | awk -v "router=$1" '
         function tell(is_up) { print family "," (is_up ? "up" : "down") "," session "," router }
         $2 == "BGP" && router ~ /^bird/ || /"state":/ { has_peers = 1 }

@@ -22,8 +22,6 @@ PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH
 LC_ALL=C; export LC_ALL
 cd / || exit 1
 command -v allowed_check >/dev/null || allowed_check() { why=''; } # the gate has a list; -> $why not
-limit=
-command -v timeout >/dev/null 2>&1 && limit="timeout -k 2"
 
 end=$(printf '\036')
 room=$(ulimit -S -v 2>/dev/null)
@@ -177,7 +175,7 @@ start_check() { # WORD...
     [ "$n" != 00 ] || { next_members=$seconds next_logged=${1:-}; return; }
     members=$next_members logged=$next_logged next_members='' next_logged=''
     allowed_check "$@" || { printf '%s\n' "$n?$why"; return; }
-    within=${limit:+$limit $seconds}
+    within="run_limited $seconds"
     case ${1:-} in
     host) ask_host "$@" ;;
     load) tell_load ;;

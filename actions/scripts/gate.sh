@@ -181,6 +181,7 @@ allowed_check() { # WORD...
 }
 
 @memory.sh@
+@limit.sh@
 @agent.sh@
 
 gate_old="this node's gate is older than the controller: renew it, see 'ephorctl config gate --program'"

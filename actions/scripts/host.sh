@@ -100,7 +100,7 @@ measure_local_mounts() { # -> $spaces
 # A job that tries again has not recovered yet, and a service that keeps crashing may never reach the state "failed".
 has_failed() { # UNIT LOAD ACTIVE SUB
     if [ "$4" = auto-restart ]; then
-        [ "$(exec $within systemctl show -p Result -- "$1" </dev/null 2>/dev/null)" != Result=success ]
+        [ "$($within systemctl show -p Result -- "$1" </dev/null 2>/dev/null)" != Result=success ]
     else
         case $3:$failed_before in failed:* | *" $1 "*) ;; *) false ;; esac
     fi
@@ -110,7 +110,7 @@ report_units() {
     # This folder changes whenever a unit starts or ends, so all controllers notice a failure in their next run.
     changed=$(exec stat -c %y /run/systemd/units 2>/dev/null)
     if [ "$uptime" -ge "$units_due" ] || [ "$changed" != "$units_changed" ]; then
-        units=$(exec $within systemctl list-units --state=failed,activating,deactivating --no-legend --plain --full \
+        units=$($within systemctl list-units --state=failed,activating,deactivating --no-legend --plain --full \
             </dev/null 2>/dev/null) || { report="${report}units silent$end"; return; }
         units_due=$((uptime + 60)) units_changed=$changed
     fi
@@ -166,7 +166,7 @@ report_host() { # host PATTERN...
     shift
     excluded=''
     for pattern; do excluded=$excluded$pattern$nl; done
-    report='' local_mounts='' within=${limit:+$limit $((seconds / 3 + 1))}
+    report='' local_mounts='' within="run_limited $((seconds / 3 + 1))"
     host_clock
     deadline=$((uptime + seconds / 3))
     [ "$deadline" -gt "$uptime" ] || deadline=$((uptime + 1))

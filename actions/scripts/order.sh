@@ -139,8 +139,6 @@ systemd:*) set -- /bin/sh -c "$systemd_agent" "${1#*:}" "${2:-}" "$key" $at_once
 'systemctl stop' | *'/systemctl stop') shift; set -- "$program" $at_once "$@" ;;
 esac
 case $kind in arm) arm_role "$@" ;; ends) await_stop ;; esac
-limit=
-command -v timeout >/dev/null 2>&1 && limit="timeout -k 2 $timeout"
 # A daemon that the command leaves behind may keep our pipe: a reader of its own drains it then,
 # and neither holds us up nor lets the daemon die of a broken pipe.
 pipe=$dir/order.$key.pipe out=$dir/order.$key.out
@@ -159,7 +157,7 @@ mkfifo "$pipe" || { say "refused cannot make $pipe"; exit 1; }
 ) <"$pipe" &
 reader=$!
 umask 022 # a service keeps it, and others have to read its files
-$limit "$@" </dev/null >"$pipe" 2>&1 9>&-
+run_limited "$timeout" "$@" </dev/null >"$pipe" 2>&1 9>&-
 status=$?
 umask 077
 now; remember "order.$key@end" "$uptime"

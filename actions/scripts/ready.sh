@@ -25,8 +25,8 @@ dir=/run/ephor
 say() { printf '%s\n' "$*"; }
 command -v allowed_address >/dev/null || allowed_address() { why=''; } # the gate has lists; -> $why not
 command -v allowed_command >/dev/null || allowed_command() { why=''; }
-limit=
-command -v timeout >/dev/null 2>&1 && limit="timeout 5"
+# shellcheck disable=SC2034 # limit.sh reads it.
+timeout_options='' # Older versions of BusyBox lack -k, and can still hold addresses.
 ip= # not the one that BusyBox' shell has in it
 for p in /usr/sbin/ip /sbin/ip /usr/bin/ip /bin/ip; do [ -n "$ip" ] || [ ! -x $p ] || ip=$p; done
 
@@ -159,7 +159,7 @@ would_start() { # ocf:PROVIDER:TYPE validate-all NAME=VALUE...
             export "OCF_RESKEY_$word"
         done
         set_clone "$members"
-        ${limit:+timeout 15} "$agent" validate-all 2>&1 </dev/null
+        run_limited 15 "$agent" validate-all 2>&1 </dev/null
     )
     case $? in 5) why="not installed" ;; 6) why="not configured" ;; *) return 0 ;; esac
     case $said in *ocf-exit-reason:*) reason=$said; exit_reason; why="$why: $reason" ;; esac
@@ -177,7 +177,7 @@ can_run_by_sudo() { # OPTION... WORD...
     done
     [ $# -gt 0 ] || return 0
     why="sudo does not let $(id -un) run $*"
-    $limit sudo -n -l ${as:+-u "$as"} -- "$@" >/dev/null 2>&1 </dev/null || return 1
+    run_limited 5 sudo -n -l ${as:+-u "$as"} -- "$@" >/dev/null 2>&1 </dev/null || return 1
     case ${1##*/} in systemctl) shift; can_run_systemctl "$@" ;; esac
 }
 can_run_systemctl() { # OPTION... VERB UNIT...
@@ -192,7 +192,7 @@ can_run_systemctl() { # OPTION... VERB UNIT...
             case $verb in start | stop | restart | reload | try-* | reload-or-*) continue ;; esac
             return 0
         fi
-        unit=$($limit systemctl show -p LoadState -- "$word" 2>&1 </dev/null)
+        unit=$(run_limited 5 systemctl show -p LoadState -- "$word" 2>&1 </dev/null)
         case $unit in
         LoadState=loaded | LoadState=merged) ;;
         LoadState=not-found) why="there is no unit $word"; return 1 ;;
@@ -277,7 +277,7 @@ warn_of_route() { # ADDR DEV
 # Prints PORT=ADDR for each listening TCP socket, or only PORT= if it could be bound without the address. Before
 # Linux 5.10 that cannot be told.
 list_sockets() {
-    $limit ss -HOltn --inet-sockopt | while read -r _ _ _ socket options; do
+    run_limited 5 ss -HOltn --inet-sockopt | while read -r _ _ _ socket options; do
         host=${socket%:*}
         host=${host#\[}
         host=${host%%[]%]*}

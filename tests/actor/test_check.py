@@ -127,10 +127,19 @@ def test_what_hangs_is_ended_and_holds_nobody_up(shell):
     first = p.any_line()
     claim(first[0] in "12", first)
     found = answers(p, 2 - first.endswith("."))
-    claim(found[1].status in (124, 143), f"{found}")
+    claim(found[1].status == 124, f"{found}")
     pid = there("cat", f"{STATE}/pid").stdout.strip()
     wait_for("the plugin ends", lambda: not os.path.exists(f"/proc/{pid}"))
     p.close()
+
+
+def test_nothing_of_a_plugin_outlasts_its_limit(shell):
+    for number, timeout in enumerate(scripts.each_timeout(), 1):
+        p = Program(shell, "check.sh")
+        send(p, 1, *scripts.with_children(number), seconds=1)
+        found = answers(p, 1)
+        claim(found[1].status == 124 and not scripts.is_locked(number), f"{timeout}: {found}")
+        p.close()
 
 
 def test_figures(shell):

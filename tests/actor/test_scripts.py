@@ -7,6 +7,7 @@ import os
 import re
 import select
 import signal
+import shutil
 import subprocess
 import sys
 import time
@@ -21,9 +22,9 @@ NS = f"ephor-script-{os.getpid()}"
 STATE = "/run/ephor"
 PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "ports.sh",
                       "nat.sh", "expiry.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
-         "order.sh": ["memory.sh", "agent.sh", "role.sh", "order.sh"],
-         "ready.sh": ["memory.sh", "agent.sh", "bgp.sh", "ready.sh"],
-         "check.sh": ["memory.sh", "agent.sh", "host_figures.sh", "host.sh", "check.sh"]}
+         "order.sh": ["memory.sh", "limit.sh", "agent.sh", "role.sh", "order.sh"],
+         "ready.sh": ["memory.sh", "limit.sh", "agent.sh", "bgp.sh", "ready.sh"],
+         "check.sh": ["memory.sh", "limit.sh", "agent.sh", "host_figures.sh", "host.sh", "check.sh"]}
 BOOT = open("/proc/sys/kernel/random/boot_id", encoding="ascii").read().strip()
 
 
@@ -1101,7 +1102,49 @@ def test_a_service_gets_the_usual_umask(shell):
 
 def test_an_order_has_a_limit(shell):
     lines = order(shell, 1, 21, "sleep", "600", timeout=1)
-    claim(lines[-1] in ("exit 124", "exit 143", "exit 137"), str(lines))
+    claim(lines == ["exit 124"], str(lines))
+
+
+def each_timeout():
+    """Makes each installed implementation the node's timeout(1) in turn, and yields its path."""
+    run_there("mount -t tmpfs tmpfs /usr/local/bin")
+    for path in ("/usr/bin/timeout", shutil.which("busybox"), "/usr/lib/cargo/bin/coreutils/timeout"):
+        if path and os.path.exists(path):
+            run_there(f"ln -sf {path} /usr/local/bin/timeout")
+            yield path
+
+
+def is_locked(name):
+    """A lock shows whether any process that has inherited it still lives."""
+    return subprocess.run(["nsenter", f"--mount={MOUNTS}", "flock", "-n", f"{STATE}/{name}", "true"],
+                          check=False).returncode != 0
+
+
+def with_children(name):
+    """The command exits with 0 at SIGTERM. One of its children ignores that signal, and one has its own group."""
+    return ["/bin/sh", "-c", f"exec 5>{STATE}/{name}; flock 5; trap 'exit 0' TERM; sleep 600 & "
+            "(trap '' TERM; exec sleep 600) & /usr/bin/timeout 600 sleep 600 & wait"]
+
+
+def test_nothing_of_an_order_outlasts_its_limit(shell):
+    for number, timeout in enumerate(each_timeout(), 1):
+        lines = order(shell, 1, number, *with_children(number), timeout=1)
+        claim(not is_locked(number), f"with {timeout}, a part of the command goes on")
+        claim(lines == ["exit 124"], f"{timeout}: {lines}")
+
+
+def test_a_daemon_outlasts_the_limit_of_a_later_order(shell):
+    for number, timeout in enumerate(each_timeout(), 1):
+        start = f"exec 5>{STATE}/{number}; flock 5; sleep 60 >/dev/null 2>&1 &"
+        claim(order(shell, 1, 2 * number, "sh", "-c", start) == ["exit 0"], f"{timeout}: the start failed")
+        claim(order(shell, 1, 2 * number + 1, "sleep", "600", timeout=1) == ["exit 124"], f"{timeout}: no limit")
+        claim(is_locked(number), f"with {timeout}, the daemon has ended")
+
+
+def test_a_command_can_be_interrupted(shell):
+    for number, timeout in enumerate(each_timeout(), 1):
+        lines = order(shell, 1, number, "/bin/sh", "-c", "trap 'exit 7' INT; kill -INT $$")
+        claim(lines == ["exit 7"], f"{timeout}: {lines}")
 
 
 def test_a_daemon_left_behind_does_not_hold_us_up(shell):

@@ -14,7 +14,7 @@ relocate() {
 }
 echo "10.00 0" >"$work/uptime"
 echo b >"$work/boot"
-relocate memory.sh agent.sh order.sh >"$work/order"
+relocate memory.sh limit.sh agent.sh order.sh >"$work/order"
 {
     relocate memory.sh lists.sh leader.sh hold.sh
     relocate lease.sh | sed -n -e '/^raise_priority >/q' -e '/^set -f/,$p'
