@@ -482,7 +482,7 @@ paths:
       tags: [admin]
       summary: Apply the configuration file of this controller
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [digest, replaces], properties: {digest: {type: string, description: Digest that the file must have}, replaces: {type: string, description: Digest that the active policy must have}, trial: {type: boolean}, force: {type: boolean, description: Skip the test of changed SSH logins}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [digest, replaces], properties: {digest: {type: string, description: Digest that the file must have}, replaces: {type: string, description: Digest that the active policy must have}, trial: {type: boolean}, force: {type: boolean, description: Skip the test of changed SSH logins}, overwrite: {type: boolean, description: Apply the file even if it undoes changes that were applied on other controllers}}, additionalProperties: false}}}}
       responses: *done
   /api/v1/config/rollback:
     post:

@@ -81,7 +81,7 @@ struct ctl {
     bool wants_problems, wants_all;
     const char *label; /* a selector; NULL = not given */
     bool wants_internals;
-    bool accepts_loss, is_stopped, forces;
+    bool accepts_loss, is_stopped, forces, overwrites;
     bool wants_exit_code, follows, waits, says_yes, is_off, is_done, is_site;
     bool is_consistent; /* what is read may not be old */
     bool wants_program, wants_debug;

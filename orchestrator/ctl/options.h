@@ -31,6 +31,7 @@
     X(WAIT, "wait", 0, FLAG, waits, 0)                              \
     X(YES, "yes", 'y', FLAG, says_yes, 0)                           \
     X(FORCE, "force", 0, FLAG, forces, 0)                           \
+    X(OVERWRITE, "overwrite", 0, FLAG, overwrites, 0)               \
     X(REASON, "reason", 0, TEXT, reason, 0)                         \
     X(ALL, "all", 0, FLAG, wants_all, 0)                            \
     X(LABEL, "label", 0, TERMS, label, 0)                           \

@@ -188,7 +188,7 @@ static const struct subcommand subcommands[] = {
      "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
      TAKES(HAS(YES), HAS(FORCE), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES),
            HAS(NO_FAILURES), HAS(SKIP_CHECKS), HAS(TIME_LIMIT), HAS(EXIT_CODE), HAS(AS),
-           HAS(CONFIG)),
+           HAS(CONFIG), HAS(OVERWRITE)),
      run_config},
     {"cluster", HELP_SETUP, "manage the controllers, their certificates and backups",
      "cluster VERB [ARGUMENT]...",

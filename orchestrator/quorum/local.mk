@@ -66,6 +66,9 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/peers/replies.c orchestrator/quorum/peers/replies.h \
 	orchestrator/quorum/peers/retired.c orchestrator/quorum/peers/retired.h \
 	orchestrator/quorum/policy/forwarded_policy.c orchestrator/quorum/policy/forwarded_policy.h \
+	orchestrator/quorum/policy/file_base.c orchestrator/quorum/policy/file_base.h \
+	orchestrator/quorum/policy/file_survey.c orchestrator/quorum/policy/file_survey.h \
+	orchestrator/quorum/policy/undone_changes.c orchestrator/quorum/policy/undone_changes.h \
 	orchestrator/quorum/policy/login_tests.c orchestrator/quorum/policy/login_tests.h \
 	orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/policy/policy_proposals.h
 libquorum_a_CPPFLAGS = $(AM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'

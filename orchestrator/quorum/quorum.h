@@ -28,6 +28,8 @@
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/pair/repairs.h"
 #include "orchestrator/quorum/peers/retired.h"
+#include "orchestrator/quorum/policy/file_base.h"
+#include "orchestrator/quorum/policy/file_survey.h"
 #include "orchestrator/quorum/policy/login_tests.h"
 #include "orchestrator/quorum/policy/policy_proposals.h"
 #include "orchestrator/quorum/proposals.h"
@@ -133,6 +135,8 @@ struct quorum {
     struct policy_proposals offers; /* policies on their way into the log */
     struct login_tests login_tests;
     char file_digest[DIGEST_SIZE]; /* of the policy that this controller's file says */
+    struct file_base file_base;
+    struct file_survey file_survey;
 
     struct peer checkers[QUORUM_CHECKERS_MAX];
     struct peer actor, status;

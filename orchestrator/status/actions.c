@@ -265,6 +265,7 @@ static void start_apply(struct action *a)
     m.author = a->author;
     m.trial = a->body.trial;
     m.force = a->body.force;
+    m.overwrite = a->body.overwrite;
     requests_start_apply(a->routes->requests, a->request, a->handler, &m);
 }
 

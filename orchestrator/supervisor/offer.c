@@ -39,6 +39,7 @@ void offer_send(struct supervisor *s, const struct conf *conf, bool asked,
         offer.sequence = apply->sequence;
         offer.trial = apply->trial;
         offer.force = apply->force;
+        offer.overwrite = apply->overwrite;
     }
     children_report(s, EPHOR__ROLE__QUORUM, MESSAGE_OF(POLICY_OFFER, policy_offer, &offer),
                     conf_shared(conf)->fd);

@@ -154,6 +154,54 @@ def a_policy_is_applied_on_all_and_taken_back(lab):
     claim_kept(totals, f"the address moved: {totals}")
 
 
+EXTRA = ("services : {", 'services : { extra : { members = ( { node = "n1"; } ); checks = [ "http" ]; };')
+
+
+def run_reload(controller):
+    """As 'systemctl reload' does."""
+    return subprocess.run(["nsenter", f"--net=/proc/{controller.process.pid}/ns/net", controller.lab.env["EPHORD"],
+                           "--reload", str(controller.process.pid)], capture_output=True, text=True, check=False)
+
+
+def has_extra(controller):
+    return "extra" in controller.ctl("config", "show", "--consistent").stdout
+
+
+@scenario(tier="sanitized", controllers=3, seconds=15)
+def an_older_file_undoes_nothing(lab):
+    c1, c2, c3 = lab.cluster.all
+    apply = ("config", "apply", "--yes", "--no-failures", "--skip-checks")
+    refusal = "the file would remove services.extra: it is older than policy"
+    edit(c1, EXTRA)
+    all_have(lab.cluster, c1.json(*apply)["index"])
+
+    edit(c2, ("restart = [", 'hold_down = "61s"; restart = ['))
+    done = run_reload(c2)
+    claim(done.returncode == os.EX_CONFIG and refusal in done.stderr, f"{done}")
+    wait_for("the status has the refusal", lambda: any(
+        refusal in p["text"] and "--overwrite" in p["text"] for p in c2.json("status")["problems"]))
+    c2.stop()
+    c2.start()
+    c2.in_log("the active policy stays: " + refusal)
+    wait_for("c2 is back", lambda: c2.cluster().get("leader"))
+    done = c2.ctl(*apply, "--force", check=False)
+    claim(done.returncode == 4 and refusal in done.stderr and has_extra(c2), f"{done}")
+
+    # All get the same file, without the service, and one that has never had it is reloaded first.
+    edit(c1, EXTRA[::-1])
+    for controller in (c1, c3):
+        edit(controller, ("restart = [", 'hold_down = "61s"; restart = ['))
+    for controller in (c3, c2, c1):
+        done = run_reload(controller)
+        claim(done.returncode == 0 and not has_extra(controller), f"{controller.name}: {done}")
+
+    edit(c1, EXTRA)
+    all_have(lab.cluster, c1.json(*apply)["index"])
+    edit(c2, ('"61s"', '"62s"'))
+    c2.ctl(*apply, "--overwrite")
+    claim(not has_extra(c2), "--overwrite has not removed the service")
+
+
 def selected(controller, selector):
     """The nodes that a roll would work on."""
     done = controller.ctl("--json", "roll", "--run", "true", "--dry-run", selector)

@@ -126,7 +126,8 @@ static const struct config_verb {
     {"show", "show [NUMBER] [--consistent]", 1, false, true, show_config},
     {"diff", "diff [FILE] [--consistent] [--no-failures] [--time-limit TIME] [--exit-code]", 1,
      false, true, diff_config},
-    {"apply", "apply [--yes] [--force] [--skip-checks] [--no-failures] [--time-limit TIME]", 0,
+    {"apply",
+     "apply [--yes] [--force] [--overwrite] [--skip-checks] [--no-failures] [--time-limit TIME]", 0,
      true, false, apply_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},
     {"rollback", "rollback [NUMBER] [--yes] [--force]", 1, true, false, rollback_config},
@@ -176,7 +177,7 @@ int run_config(const struct ctl *ctl)
         if (ctl->operand_count - 1 <= verb->operands_max &&
             (verb->may_ask || (!ctl->says_yes && !ctl->forces)) &&
             (verb->run == check_config || (ctl->place == NULL && ctl->config == NULL)) &&
-            (verb->run == apply_config || !ctl->skips_checks) &&
+            (verb->run == apply_config || (!ctl->skips_checks && !ctl->overwrites)) &&
             (verb->may_be_consistent || !ctl->is_consistent) &&
             (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
             are_failure_options_right(ctl, verb))

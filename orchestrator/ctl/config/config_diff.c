@@ -154,6 +154,8 @@ static json_t *make_body(const struct ctl *ctl, const struct sides *sides)
     json_t *body = json_pack("{s:s, s:s}", "digest", sides->file_digest, "replaces", sides->digest);
     if (ctl->forces) /* earlier versions reject the field */
         json_object_set_new(body, "force", json_true());
+    if (ctl->overwrites)
+        json_object_set_new(body, "overwrite", json_true());
     return body;
 }
 
@@ -303,9 +305,9 @@ static void remind_of_files(const struct ctl *ctl, const char *path)
     struct errbuf e;
     json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ELECTION_MS, &e);
     if (json_array_size(json_object_get(cluster, "members")) > 1)
-        printf(
-            "Copy the change in %s to the other controllers, which use the new policy already.\n",
-            path);
+        printf("Copy the change in %s, or in the files that it includes, to the other "
+               "controllers, which use the new policy already.\n",
+               path);
     json_decref(cluster);
 }
 

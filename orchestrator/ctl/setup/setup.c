@@ -173,9 +173,10 @@ static int write_minimal_config(const struct ctl *ctl, const char *dir)
     struct errbuf e;
     if (cluster_files_open(dir, &files, &e) != ERR_OK ||
         (!files.is_observer && !files.is_witness)) {
-        out_error("the bundle has no configuration: copy %s from another controller, and repeat "
-                  "this command",
-                  ctl->config);
+        out_error(
+            "the bundle has no configuration: copy the current %s and the files that it "
+            "includes, such as those in conf.d, from another controller, and repeat this command",
+            ctl->config);
         return CTL_FAILED;
     }
     struct buf text;

@@ -110,6 +110,20 @@ size_t policy_diff(const Ephor__Policy *old, const Ephor__Policy *fresh,
     return diff.count;
 }
 
+void policy_diff_bytes(const ProtobufCBinaryData *old, const ProtobufCBinaryData *fresh,
+                       policy_change_fn *on_change, void *data)
+{
+    struct arena arena = {.blocks = NULL};
+    const Ephor__Policy from = {.source = policy_sections(old).source},
+                        to = {.source = policy_sections(fresh).source};
+    bool have_sources = from.source.len > 0 && to.source.len > 0;
+    const Ephor__Policy *a = have_sources ? &from : policy_unpack(old, &arena);
+    const Ephor__Policy *b = have_sources ? &to : policy_unpack(fresh, &arena);
+    if (a != NULL && b != NULL)
+        policy_diff(a, b, on_change, data);
+    arena_close(&arena);
+}
+
 /* ---------------------------------------------------------------- in one line */
 
 struct line {
@@ -143,22 +157,16 @@ void policy_diff_line(const ProtobufCBinaryData *old, const ProtobufCBinaryData 
                       char text[LINE_SIZE])
 {
     struct line line = {.text = text};
-    struct arena arena = {.blocks = NULL};
-    const Ephor__Policy from = {.source = policy_sections(old).source},
-                        to = {.source = policy_sections(fresh).source};
-    bool have_sources = from.source.len > 0 && to.source.len > 0;
+    bool adds_source =
+        policy_sections(old).source.len == 0 && policy_sections(fresh).source.len > 0;
     text_copy(text, LINE_SIZE,
-              old->len == 0                               ? "the first policy"
-              : from.source.len == 0 && to.source.len > 0 ? "labels and selectors"
-                                                          : "nothing");
+              old->len == 0 ? "the first policy"
+              : adds_source ? "labels and selectors"
+                            : "nothing");
     if (old->len == 0)
         return;
-    const Ephor__Policy *a = have_sources ? &from : policy_unpack(old, &arena);
-    const Ephor__Policy *b = have_sources ? &to : policy_unpack(fresh, &arena);
-    if (a != NULL && b != NULL)
-        policy_diff(a, b, add_to_line, &line);
+    policy_diff_bytes(old, fresh, add_to_line, &line);
     if (line.more > 0)
         text_format(text + line.used, LINE_SIZE - line.used, "%sand %u more",
                     line.used == 0 ? "" : ", ", line.more);
-    arena_close(&arena);
 }

@@ -23,6 +23,10 @@ typedef void policy_change_fn(void *data, const struct policy_change *change);
 size_t policy_diff(const Ephor__Policy *old, const Ephor__Policy *fresh,
                    policy_change_fn *on_change, void *data);
 
+/* Likewise for two packed policies. */
+void policy_diff_bytes(const ProtobufCBinaryData *old, const ProtobufCBinaryData *fresh,
+                       policy_change_fn *on_change, void *data);
+
 /* Writes the changes in one line: "services.web.hold_down, +services.db, and 3 more". */
 void policy_diff_line(const ProtobufCBinaryData *old, const ProtobufCBinaryData *fresh,
                       char text[LINE_SIZE]);

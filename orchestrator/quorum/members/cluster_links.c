@@ -43,6 +43,8 @@ static void on_talk(struct quorum *q, uint32_t from, const uint8_t *bytes, size_
         login_tests_on_request(q, from, talk->login_test);
     else if (talk->body_case == EPHOR__TALK__BODY_LOGIN_RESULT)
         login_tests_on_result(q, from, talk->login_result);
+    else if (talk->body_case == EPHOR__TALK__BODY_FILE_DIGEST)
+        policy_proposals_on_file_digest(q, from, talk->file_digest);
     else if (talk->body_case == EPHOR__TALK__BODY_RESIGNATION)
         resignation_on_talk(q, from, talk->resignation);
     else if (talk->body_case == EPHOR__TALK__BODY_AWAITS_PARTNER)

@@ -111,8 +111,7 @@ static bool has_resolver_news(const struct quorum *q, const struct controller_st
 static void report_own(struct quorum *q)
 {
     const struct controller_state *c = &q->machine.core->controllers[q->seat - 1];
-    uint64_t file =
-        policy_digest_number(history_digest_of_file(&q->machine.history, q->file_digest));
+    uint64_t file = file_base_follow(q);
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     bool is_told = c->presence == PRESENCE_THERE && c->run == q->proposals.run &&
                    c->rules == core_rules_max && c->file == file && !has_resolver_news(q, c) &&

@@ -14,6 +14,7 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/policy/undone_changes.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <string.h>
@@ -264,16 +265,66 @@ static const char *stands_without(const struct quorum *q)
 
 /* A file that was forgotten here must not take all controllers back; only who was shown the
  * difference (PolicyApply) may want that. */
-static bool is_of_old(const struct quorum *q, const Ephor__PolicyOffer *offer, char text[LINE_SIZE])
+static bool is_of_old(const struct quorum *q, const Ephor__PolicyOffer *offer,
+                      char text[ERR_TEXT_SIZE])
 {
-    const struct past_policy *past = history_replaced(&q->machine.history, offer->digest);
+    const struct history *history = &q->machine.history;
+    const struct past_policy *past = history_replaced(history, offer->digest);
+    char changes[UNDONE_TEXT_SIZE];
     if (past == NULL || offer->sequence != 0)
         return false;
-    text_format(
-        text, LINE_SIZE,
-        "the file contains policy %llu, which was replaced: update the file ('ephorctl config "
-        "show' prints the active policy), or return to it with 'ephorctl config rollback %llu'",
-        (unsigned long long)past->index, (unsigned long long)past->index);
+    const struct undone_search search = {.file = &q->offers.policy->bytes,
+                                         .base = (int32_t)(past - history->policies)};
+    bool has_names = undone_changes_find(&q->machine, &search, changes) != NULL;
+    text_format(text, ERR_TEXT_SIZE,
+                "the file contains policy %llu, which was replaced%s%s: update the file ('ephorctl "
+                "config show' prints the active policy), or return to it with 'ephorctl config "
+                "rollback %llu'",
+                (unsigned long long)past->index, has_names ? ", and would " : "", changes,
+                (unsigned long long)past->index);
+    return true;
+}
+
+/* The author ends as add_proposal writes it. */
+static const char *controller_of(const struct past_policy *policy)
+{
+    const char *space = strrchr(policy->author, ' ');
+    return space == NULL ? "" : space + 1;
+}
+
+struct offered_file {
+    const struct quorum *quorum;
+    const char *digest;
+};
+
+/* A change may be undone by the file of the controller on which it was applied, and by a copy of
+ * that file. A controller without a base may be a new one that has the name of its predecessor. */
+static bool may_undo(const void *data, const struct past_policy *policy)
+{
+    const struct offered_file *file = data;
+    const struct quorum *q = file->quorum;
+    if (strcmp(controller_of(policy), q->controller_name) == 0 &&
+        (file_base_find(q) != NONE || cluster_is_alone(q)))
+        return true;
+    return file_survey_agrees(q, controller_of(policy), file->digest);
+}
+
+static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *offer,
+                           char text[ERR_TEXT_SIZE])
+{
+    const struct offered_file file = {q, offer->digest};
+    const struct undone_search search = {&q->offers.policy->bytes, file_base_find(q), may_undo,
+                                         &file};
+    char changes[UNDONE_TEXT_SIZE];
+    const struct past_policy *undone =
+        offer->overwrite ? NULL : undone_changes_find(&q->machine, &search, changes);
+    if (undone == NULL)
+        return false;
+    text_format(text, ERR_TEXT_SIZE,
+                "the file would %s: it is older than policy %llu (by %s); copy the current files "
+                "here, also those in conf.d, reload, and repeat your edit; to undo these changes "
+                "on purpose, run 'ephorctl config apply --overwrite'",
+                changes, (unsigned long long)undone->index, undone->author);
     return true;
 }
 
@@ -286,13 +337,24 @@ static bool is_in_force(const struct quorum *q, const Ephor__PolicyOffer *offer)
                                              : digest_matches(offer->digest, active));
 }
 
+/* A start succeeds with the active policy. */
+static void refuse_older_file(struct quorum *q, const Ephor__PolicyOffer *offer, const char *text)
+{
+    if (!offer->asked)
+        log_warning("config", "the active policy stays: %s", text);
+    reply(q, false, offer->sequence, !offer->asked, text);
+}
+
 /* True: it was proposed or answered. False: it has to wait. Where there is no policy yet, the
  * newest file waits for a leader: it has taken the place of the one with which this controller
- * began. */
+ * began. A follower waits until it has received a policy, or its file would replace an unseen one.
+ */
 static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
 {
-    char text[LINE_SIZE];
+    char text[ERR_TEXT_SIZE];
     bool is_asked = offer->asked;
+    if (file_survey_is_pending(q))
+        return false;
     if (!is_asked && q->machine.core != NULL && q->catch_up.leader_until_ms != 0)
         return false; /* The active policy may be yet to come. */
     if (stands_without(q) != NULL) {
@@ -300,14 +362,16 @@ static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
     } else if (is_in_force(q, offer)) {
         reply(q, false, offer->sequence, true, "unchanged");
     } else if (is_of_old(q, offer, text)) {
-        if (!is_asked)
-            log_warning("config", "the active policy stays: %s", text);
-        reply(q, false, 0, !is_asked, text);
+        refuse_older_file(q, offer, text);
+    } else if (undoes_changes(q, offer, text)) {
+        if (is_asked && file_survey_begin(q))
+            return false;
+        refuse_older_file(q, offer, text);
     } else if (is_only_a_start(q, offer)) {
         log_warning("config", "this controller's file differs from the active policy, which the "
                               "cluster keeps; 'ephorctl config diff' shows the differences");
         reply(q, false, 0, true, "the policy of the cluster stays active; this file differs");
-    } else if (q->is_leading || (is_asked && q->leader != 0)) {
+    } else if (q->is_leading || (is_asked && q->leader != 0 && q->machine.core != NULL)) {
         /* Nobody would ask again for the first one, if the leader's disk fails now. */
         q->offers.is_kept = q->machine.core == NULL && offer->sequence == 0;
         propose_file(q, offer);
@@ -338,7 +402,8 @@ void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, in
 {
     struct policy_proposals *offers = &q->offers;
     if (offer->compares) {
-        text_copy(q->file_digest, sizeof(q->file_digest), offer->digest);
+        file_base_set_digest(q, offer->digest);
+        file_survey_answer(q);
         return;
     }
     struct shared_bytes *policy = shared_bytes_take(&offer->policy, fd);
@@ -356,12 +421,13 @@ void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, in
         reply(q, false, offers->waiting->sequence, false,
               "the file was read again in the meantime");
     drop(offers);
+    file_survey_forget(&q->file_survey);
     without.policy = (ProtobufCBinaryData){.data = NULL};
     offers->waiting = message_copy(&without);
     offers->policy = policy;
     policy->is_valid = true; /* who read the file has made sure of that */
     if (!offer->trial)
-        text_copy(q->file_digest, sizeof(q->file_digest), offer->digest);
+        file_base_set_digest(q, offer->digest);
     policy_proposals_propose(q);
 }
 
@@ -489,6 +555,12 @@ void policy_proposals_on_refused(struct quorum *q, uint32_t from,
         return; /* it is not the one to say so, or says it to one who is gone */
     text_copy(q->offers.refusal, sizeof(q->offers.refusal), refused->text);
     proposals_refused(q, refused->sequence);
+}
+
+void policy_proposals_on_file_digest(struct quorum *q, uint32_t from, const Ephor__FileDigest *talk)
+{
+    file_survey_on_talk(q, from, talk);
+    policy_proposals_propose(q);
 }
 
 void policy_proposals_close(struct quorum *q)

@@ -42,6 +42,10 @@ void policy_proposals_drop_retired(struct quorum *quorum);
 void policy_proposals_on_refused(struct quorum *quorum, uint32_t from,
                                  const Ephor__ForwardRefused *refused);
 
+/* Another controller asks about this one's file, or answers: see file_survey.h. */
+void policy_proposals_on_file_digest(struct quorum *quorum, uint32_t from,
+                                     const Ephor__FileDigest *talk);
+
 /* A policy that the log says, to be dropped: the file that the supervisor has, if it is that one.
  */
 struct shared_bytes *policy_proposals_share(const struct quorum *quorum,

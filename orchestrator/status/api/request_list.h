@@ -17,6 +17,7 @@ enum { REQUEST_NAMES_MAX = 1000 };
     X(FLAG, on, 0)                 X(FLAG, done, 0)               X(FLAG, stopped, 0) \
     X(FLAG, accept_loss, 0)        X(FLAG, allow_outage, 0)       X(FLAG, fence, 0) \
     X(FLAG, trial, 0)              X(FLAG, force, 0)              X(FLAG, strict, 0) \
+    X(FLAG, overwrite, 0) \
     X(NUMBER, number, 0)           X(NUMBER, for_ms, 0)           X(NUMBER, from_ms, 0)
 
 /* R(X, name in the code, name in metrics, path, role that it needs,
@@ -52,7 +53,7 @@ enum { REQUEST_NAMES_MAX = 1000 };
     R(X, NOTIFY_TEST, "notify_test", "/api/v1/notify/test", TOKEN_OPERATE, \
       start_notify_test, 0, HAS(receiver), 0) \
     R(X, CONFIG_APPLY, "config_apply", "/api/v1/config/apply", TOKEN_ADMIN, \
-      start_apply, 0, HAS(replaces) | HAS(digest), HAS(trial) | HAS(force)) \
+      start_apply, 0, HAS(replaces) | HAS(digest), HAS(trial) | HAS(force) | HAS(overwrite)) \
     R(X, CONFIG_ROLLBACK, "config_rollback", "/api/v1/config/rollback", TOKEN_ADMIN, \
       start_rollback, 0, HAS(replaces), HAS(number) | HAS(trial) | HAS(force)) \
     R(X, CLUSTER_ADD, "cluster_add", "/api/v1/cluster/add", TOKEN_ADMIN, \

@@ -1,0 +1,25 @@
+/* Which changes of the recent policies would a file take back? It does so if it lacks an object or
+ * an element of a list that they have added, has one that they have removed, or has the value that
+ * a setting had before them. A third value of a setting is an edit like any other. */
+#ifndef QUORUM_POLICY_UNDONE_CHANGES_H
+#define QUORUM_POLICY_UNDONE_CHANGES_H
+
+#include "orchestrator/machine/machine.h"
+
+enum { UNDONE_TEXT_SIZE = 200 };
+
+/* Only policies behind the position `base` of the history count; with NONE, all do. */
+struct undone_search {
+    const ProtobufCBinaryData *file;
+    int32_t base;
+    bool (*may_undo)(const void *data, const struct past_policy *policy); /* NULL: none may be */
+    const void *data;
+};
+
+/* Returns the newest policy of which the file would undo a change, or NULL. The text names these
+ * changes: "remove vips.db, services.db and revert checks.http.interval". */
+const struct past_policy *undone_changes_find(const struct machine *machine,
+                                              const struct undone_search *search,
+                                              char text[UNDONE_TEXT_SIZE]);
+
+#endif
