@@ -1,3 +1,8 @@
+# The exceptions to the invariants, for all judges.
+check_LIBRARIES += libexceptions.a
+libexceptions_a_SOURCES = tests/sim/exceptions.c tests/sim/exceptions.h
+FAST_TESTS += tests/sim/test_exceptions.py
+
 # The simulator with everything in the loop: the product's processes over the simulator of the
 # consensus core, with nodes, services and paths. See whole.h.
 WHOLE_WORLD = \
@@ -75,7 +80,7 @@ WHOLE_PRODUCT = \
 	orchestrator/sys/results.c
 WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
 WHOLE_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) -O2
-WHOLE_LIBS = libstatus.a libraftsim.a libholder.a $(NETTLE_LIBS) $(SSL_LIBS) libmachine.a libproto.a libcore.a libbase.a \
+WHOLE_LIBS = libexceptions.a libstatus.a libraftsim.a libholder.a $(NETTLE_LIBS) $(SSL_LIBS) libmachine.a libproto.a libcore.a libbase.a \
 	$(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 
 check_LIBRARIES += libwhole.a
