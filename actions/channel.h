@@ -103,7 +103,7 @@ extern const struct channel_script {
     const char *name, *text;
 } channel_scripts[];
 /* Each of them has this number in its line "# Revision". Raise it when nodes need new copies. */
-#define CHANNEL_SCRIPTS_REVISION "1"
+#define CHANNEL_SCRIPTS_REVISION "2"
 
 /* The gate of a node, with these programs in it. */
 extern const char channel_gate[];

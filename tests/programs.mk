@@ -73,6 +73,7 @@ FAST_UNITS = \
 	test_failure_search \
 	test_feed \
 	test_file \
+	test_followers \
 	test_forecast \
 	test_gateway_rule \
 	test_grid \
@@ -334,6 +335,7 @@ test_failure_search_LDADD = libfailures.a $(LDADD)
 test_feed_SOURCES = tests/unit/test_feed.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
 test_file_SOURCES = tests/secrets/test_file.c
 test_file_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=free
+test_followers_SOURCES = tests/databases/test_followers.c
 test_forecast_SOURCES = tests/unit/test_forecast.c
 test_freeze_SOURCES = tests/unit/test_freeze.c
 test_gateway_rule_SOURCES = tests/pair/test_gateway_rule.c tests/pair/test_fence_rule.c tests/pair/test_takeover.c \

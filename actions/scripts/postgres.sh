@@ -196,7 +196,7 @@ position() {
     grep -q '^# Revision ' $script || fail "$script is another program: rename it"
     write_settings
     said=$($script position 2>&1 </dev/null) || fail "$said"
-    say item "$said"
+    say item "$(printf '%s\n' "$said" | head -n 1)"
 }
 
 enroll() {
@@ -210,6 +210,11 @@ verify() { # SYNCHRONOUS
     *sslmode=*sslmode=*) ;;
     *sslmode=verify*/* | *sslmode=require*/*)
         say note "rejoin would drop the sslmode of primary_conninfo: add it to upstream in $settings" ;;
+    esac
+    case $1/$(ask 'SELECT pg_is_in_recovery()')/$(ask 'SHOW synchronous_standby_names') in
+    [1-9]*/f/*'*'*)
+        say note "with * in synchronous_standby_names, no failover is safe while another standby or a base backup" \
+            "is connected: list the members by name, see database-scripts.md" ;;
     esac
     said=$($script verify "$1" 2>&1 </dev/null) && finish "verify finds nothing wrong"
     printf '%s\n' "$said" | sed 's/^/note verify: /'

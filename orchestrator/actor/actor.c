@@ -74,15 +74,16 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     bool is_graft = adopted->grafted_on != 0 && adopted->grafted_on == actor->policy_index;
     actor->policy_index = adopted->index;
     delegation_divide(actor, policy, &shared->bytes);
+    struct former_readers former = {.count = 0};
     if (is_graft) {
         nodes_graft(actor, policy);
         readiness_graft(actor, policy, shared, counts.members);
     } else {
-        positions_close(actor);
+        former = positions_stop(actor);
         nodes_adopt(actor, policy);
         readiness_adopt(actor, policy, shared, counts.members);
     }
-    positions_adopt(actor);
+    positions_adopt(actor, former);
     lease_ports_adopt(actor, is_graft);
     nodes_adopt_duties(actor);
     remote_checks_adopt(actor);

@@ -111,18 +111,21 @@ void member_warning_read(struct actor_node *node, const char *line)
         text_copy(next_answer(node)->sockets, LINE_SIZE, rest);
 }
 
+void member_warning_hurry(struct actor_node *node)
+{
+    node->inquiry.is_amiss = true;
+    if (!node->inquiry.is_open)
+        node->inquiry.due_ms = 0;
+}
+
 static void hurry_others(struct actor *actor, size_t member)
 {
     const struct finding *all = actor->findings;
     for (size_t i = first_of_service(actor, member);
          i < actor->member_count && all[i].service == all[member].service; i++) {
-        for (struct actor_node *node = actor->nodes; node != NULL; node = node->next) {
-            if (i == member || node->number != all[i].node)
-                continue;
-            node->inquiry.is_amiss = true;
-            if (!node->inquiry.is_open)
-                node->inquiry.due_ms = 0;
-        }
+        for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
+            if (i != member && node->number == all[i].node)
+                member_warning_hurry(node);
     }
 }
 

@@ -14,6 +14,9 @@ void member_warning_ask(struct actor_node *node, const Ephor__Service *service, 
 void member_warning_read(struct actor_node *node, const char *line); /* It ignores other lines. */
 void member_warning_conclude(struct actor_node *node);               /* The node has answered. */
 
+/* Makes the next inquiry begin soon, because its answer would differ. */
+void member_warning_hurry(struct actor_node *node);
+
 /* Returns the message, which borrows its text, or NULL while a warning is not confirmed. */
 Ephor__MemberWarning *member_warning_report(const struct finding *finding,
                                             Ephor__MemberWarning *message);

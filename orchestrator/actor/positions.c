@@ -4,11 +4,13 @@
 #include "orchestrator/actor/positions.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/member_warnings.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/followers.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/replication/position.h"
@@ -31,12 +33,15 @@ struct sample {
 
 struct source { /* one member */
     struct position_reader *reader;
-    const char *node;
+    char node[NAME_SIZE];
+    size_t member;      /* its number in the policy */
     bool was_reachable; /* ever since it was last asked */
     struct sample answer;
     char problem[TEXT_SIZE];           /* why there is no answer */
     struct position position, earlier; /* now, and a round ago */
     struct sample written[2];          /* its last answer not as a standby: now, and a round ago */
+    struct followers followers;
+    bool has_outsider; /* The last round has found one among its followers. */
 };
 
 struct position_reader { /* of one service */
@@ -55,6 +60,61 @@ struct position_reader { /* of one service */
     bool is_promoted; /* A promotion has succeeded since the present round began. */
     bool follows_promotion; /* The present round is the first one after it. */
 };
+
+/* ---------------------------------------------------------------- outsiders */
+
+static const char *find_outsider(const struct source *source)
+{
+    bool is_relied_on = source->reader->settings->synchronous > 0;
+    return is_relied_on ? followers_find_outsider(&source->followers) : NULL;
+}
+
+/* A commit that an outsider has confirmed may be on no member, just as if the primary had waited
+ * for no standby. The rules of all versions know what follows from that. */
+static void discount_synchronous(struct source *source)
+{
+    static const char key[] = "synchronous=";
+    if (find_outsider(source) == NULL)
+        return;
+    char *number = strstr(source->answer.text, key);
+    if (number == NULL)
+        return;
+    number += strlen(key);
+    memset(number, '0', strspn(number, "0123456789"));
+    source->position.synchronous = 0;
+    source->written[0] = source->answer;
+}
+
+static void judge_followers(struct position_reader *reader)
+{
+    struct followers *members[REPLICAS_MAX];
+    for (size_t i = 0; i < reader->count; i++)
+        members[i] = &reader->sources[i].followers;
+    followers_judge(members, reader->count);
+    for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
+        struct actor_node *node = actor_find_node(reader->actor, s->node);
+        bool has_outsider = find_outsider(s) != NULL;
+        discount_synchronous(s);
+        if (has_outsider != s->has_outsider && node != NULL)
+            member_warning_hurry(node);
+        s->has_outsider = has_outsider;
+    }
+}
+
+const char *positions_warning(const struct actor *actor, size_t member, char line[LINE_SIZE])
+{
+    line[0] = '\0';
+    for (size_t n = 0; n < actor->reader_count; n++) {
+        const struct position_reader *reader = &actor->readers[n];
+        for (const struct source *s = reader->sources; s < reader->sources + reader->count; s++)
+            if (s->member == member && find_outsider(s) != NULL)
+                text_format(line, LINE_SIZE,
+                            "warn %s can confirm commits but is no member, so no commit counts as "
+                            "synchronous: let only members confirm them",
+                            find_outsider(s));
+    }
+    return line;
+}
 
 /* ---------------------------------------------------------------- reports */
 
@@ -150,7 +210,7 @@ static void send_report(struct position_reader *reader)
         const struct sample *written = written_of(source);
         pointers[i] = &members[i];
         ephor__member_position__init(&members[i]);
-        members[i].node = (char *)(uintptr_t)source->node;
+        members[i].node = source->node;
         members[i].position = source->answer.text;
         members[i].problem = source->problem;
         members[i].written = (char *)(uintptr_t)written->text;
@@ -168,6 +228,7 @@ static void send_report(struct position_reader *reader)
 static void end_round(struct position_reader *reader)
 {
     const struct actor *actor = reader->actor;
+    judge_followers(reader);
     uint64_t roles = digest_roles(reader), lags = digest_lags(reader);
     reader->ended_ms = now_mono_ms();
     int64_t quiet_ms = reader->ended_ms - reader->reported_ms;
@@ -253,6 +314,9 @@ static void on_answer(void *data, const Ephor__RemoteCheckDone *done)
     source->written[1] = source->written[0];
     if (source->position.is_known && source->position.role != POSITION_STANDBY)
         source->written[0] = source->answer;
+    followers_read(&source->followers, source->position.is_known ? text_of(&done->out) : NULL,
+                   source->position.role != POSITION_STANDBY);
+    discount_synchronous(source); /* The round may be dropped before it is judged. */
     if (--source->reader->open == 0)
         end_round(source->reader);
 }
@@ -326,22 +390,47 @@ void positions_run(struct actor *actor)
 
 /* ---------------------------------------------------------------- the policy */
 
-void positions_close(struct actor *actor)
+struct former_readers positions_stop(struct actor *actor)
 {
-    for (size_t n = 0; n < actor->reader_count; n++) {
-        struct position_reader *r = &actor->readers[n];
+    struct former_readers former = {actor->readers, actor->reader_count};
+    for (size_t n = 0; n < former.count; n++)
         for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
-            for (size_t i = 0; i < r->count; i++)
-                remote_checks_abandon(node, &r->sources[i]);
-        free(r->sources);
-    }
-    free(actor->readers);
+            for (size_t i = 0; i < former.readers[n].count; i++)
+                remote_checks_abandon(node, &former.readers[n].sources[i]);
     actor->readers = NULL;
     actor->reader_count = 0;
+    return former;
+}
+
+static void free_readers(struct former_readers former)
+{
+    for (size_t n = 0; n < former.count; n++)
+        free(former.readers[n].sources);
+    free(former.readers);
+}
+
+void positions_close(struct actor *actor)
+{
+    free_readers(positions_stop(actor));
+}
+
+/* A member that is down cannot describe itself again, and could then be any follower. */
+static void inherit_followers(struct source *source, struct former_readers former)
+{
+    for (size_t n = 0; n < former.count; n++) {
+        const struct position_reader *r = &former.readers[n];
+        if (strcmp(r->service, source->reader->service) != 0)
+            continue;
+        for (const struct source *s = r->sources; s < r->sources + r->count; s++)
+            if (strcmp(s->node, source->node) == 0)
+                source->followers = s->followers;
+        followers_forget_proofs(&source->followers);
+    }
 }
 
 /* Members are ordered by service, like the replications; *member is where the search goes on. */
-static void open_reader(struct position_reader *reader, size_t *member)
+static void open_reader(struct position_reader *reader, size_t *member,
+                        struct former_readers former)
 {
     const struct actor *actor = reader->actor;
     const Ephor__Replication *settings = reader->settings;
@@ -360,12 +449,16 @@ static void open_reader(struct position_reader *reader, size_t *member)
         reader->sources = calloc(reader->count, sizeof(reader->sources[0]));
     PRE(reader->sources != NULL);
     for (size_t i = 0; i < reader->count; i++) {
-        reader->sources[i].reader = reader;
-        reader->sources[i].node = actor->policy->nodes[actor->findings[*member + i].node]->name;
+        struct source *source = &reader->sources[i];
+        source->reader = reader;
+        source->member = *member + i;
+        text_copy(source->node, sizeof(source->node),
+                  actor->policy->nodes[actor->findings[source->member].node]->name);
+        inherit_followers(source, former);
     }
 }
 
-void positions_adopt(struct actor *actor)
+void positions_adopt(struct actor *actor, struct former_readers former)
 {
     size_t member = 0;
     actor->reader_count = actor->policy->n_replications;
@@ -375,6 +468,7 @@ void positions_adopt(struct actor *actor)
     for (size_t i = 0; i < actor->reader_count; i++) {
         actor->readers[i].actor = actor;
         actor->readers[i].settings = actor->policy->replications[i];
-        open_reader(&actor->readers[i], &member);
+        open_reader(&actor->readers[i], &member, former);
     }
+    free_readers(former);
 }

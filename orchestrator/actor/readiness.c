@@ -12,6 +12,7 @@
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
+#include "orchestrator/actor/positions.h"
 #include "orchestrator/actor/providers/provider_validation.h"
 #include "orchestrator/actor/verify.h"
 #include "orchestrator/base/contract.h"
@@ -281,7 +282,9 @@ static void on_line(void *data, const char *line)
         return;
     member_warning_read(node, line);
     if (strcmp(line, "ready") == 0 || text_starts_with(line, "unready ")) {
+        char warning[LINE_SIZE];
         member_warning_read(node, provider_validation_warning(node->actor, node->inquiry.member));
+        member_warning_read(node, positions_warning(node->actor, node->inquiry.member, warning));
         member_warning_conclude(node);
     }
     const char *ports_problem =

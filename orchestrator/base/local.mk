@@ -11,6 +11,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/escapes.c orchestrator/base/escapes.h \
 	orchestrator/base/durable_file.c orchestrator/base/durable_file.h \
 	orchestrator/base/file.c orchestrator/base/file.h \
+	orchestrator/base/followers.c orchestrator/base/followers.h \
 	orchestrator/base/grid.c orchestrator/base/grid.h \
 	orchestrator/base/jsonw.c orchestrator/base/jsonw.h \
 	orchestrator/base/ip_network.c orchestrator/base/ip_network.h \

@@ -117,7 +117,7 @@ def weak_settings_of_databases_and_roles_count(m):
 
 @case
 def the_second_line_has_standbys_and_unapplied_wal(m):
-    claim(m.run(1, "position").endswith("\nconfirming=2\n"), "not two standbys")
+    claim("\nconfirming=2\n" in m.run(1, "position"), "not two standbys")
     m.ask(2, "SELECT pg_wal_replay_pause()")
     m.insert(1, 1, 100)
     m.wait_for_position(2, r"\nunapplied=\d{5} boots=standby\n")
@@ -130,13 +130,23 @@ def the_second_line_has_standbys_and_unapplied_wal(m):
 
 
 @case
+def the_third_line_names_both_ends_of_each_connection(m):
+    m.configure(1, "SET synchronous_standby_names = '*'")
+    m.configure(2, "SET primary_conninfo = 'host=10.77.0.11 application_name=''Second @One'' port=5432'")
+    m.configure(3, "SET primary_conninfo = 'host=10.77.0.12'")
+    m.wait_for_position(1, r"\nfollower=Second__One@10.77.0.12 address=10.77.0.11\b")
+    m.wait_for_position(2, r"\nname=Second__One session=\d+ follower=walreceiver@10.77.0.13 address=10.77.0.12\b")
+    m.wait_for_position(3, r"\nname=walreceiver session=\d+ address=10.77.0.13\b")
+
+
+@case
 def a_silent_standby_does_not_count_while_a_commit_waits(m):
     """With FIRST, the server does not turn to the other standby before it has given up the silent one."""
     m.configure(1, "SET synchronous_standby_names = 'FIRST 1 (n2, n3)'")
     m.wait_for_row(1, "pg_stat_replication WHERE application_name = 'n2' AND sync_state = 'sync'")
     hold_back(m.lab, 2, 1)
     try:
-        claim(m.run(1, "position").endswith("\nconfirming=2\n"), "a standby is missing although no commit waits")
+        claim("\nconfirming=2\n" in m.run(1, "position"), "a standby is missing although no commit waits")
         writer = threading.Thread(target=m.ask, args=(1, "INSERT INTO t VALUES (1)"))
         writer.start()
         m.wait_for_position(1, r"\nconfirming=0\n")

@@ -104,6 +104,13 @@ def setup_refuses_postgres_servers_that_it_would_harm(lab: Any) -> None:
     claim(not any(s.shell(n, "find /usr/local/sbin /etc/default -type f") for n in NODES), "a node was changed")
 
 
+@scenario(tier="slow", settle=False, nodes=3, needs=("psql",), seconds=20)
+def setup_advises_against_a_wildcard_for_standbys(lab: Any) -> None:
+    s = Servers(lab)
+    s.configure(1, "synchronous_standby_names = 'ANY 1 (*)'")
+    s.expect(3, "n1: with * in synchronous_standby_names", *CHECK)
+
+
 @scenario(tier="slow", settle=False, nodes=3, shell=(1, 2, 3), needs=("psql", "git"), seconds=60)
 def setup_guards_postgres_and_updates_its_script(lab: Any) -> None:
     def update(status: int, *options: str) -> None:
@@ -154,7 +161,8 @@ def setup_guards_postgres_and_updates_its_script(lab: Any) -> None:
     update(0, "--force")
     claim(s.shell(1, f"tail -n 1 {SCRIPT}.2*") == edit.strip(), "the edited script is lost")
     wait_for("the warning ends", lambda: not is_reported(), PATIENCE)
-    for name in ("mysql", "redis", "postgres"):
-        s.put_script(1, released("f786163", name))
-        update(0)
-        claim(s.has_script(1, read(f"{TOP}/etc/databases/{name}")), f"{name} was not updated")
+    for commit in ("f786163", "51da5df"):
+        for name in ("mysql", "redis", "postgres"):
+            s.put_script(1, released(commit, name))
+            update(0)
+            claim(s.has_script(1, read(f"{TOP}/etc/databases/{name}")), f"{name} of {commit} was not updated")

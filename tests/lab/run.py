@@ -58,6 +58,7 @@ import observers  # noqa: E402,F401
 import operate  # noqa: E402,F401
 import leading  # noqa: E402,F401
 import outages  # noqa: E402,F401
+import outsiders  # noqa: E402,F401
 import pair  # noqa: E402,F401
 import pair_alone  # noqa: E402,F401
 import pair_beacons  # noqa: E402,F401

@@ -107,7 +107,8 @@ def start_replication(machines):
     """As in PostgreSQL's manual: standbys have a login without further rights, and the superuser has no password."""
     for machine in machines:
         settings = glob.glob(f"{machine.root}/etc/postgresql/*/main")[0].removeprefix(machine.root)
-        machine.write(f"{settings}/conf.d/shop.conf", f"{POSTGRES}synchronous_standby_names = 'ANY 1 (*)'\n")
+        machine.write(f"{settings}/conf.d/shop.conf", f"{POSTGRES}cluster_name = '{machine.name}'\n"
+                                                      "synchronous_standby_names = 'ANY 1 (db1, db2, db3)'\n")
         machine.write(f"{settings}/pg_hba.conf", f"host replication,shop all {NETWORK}.0/24 scram-sha-256\n",
                       append=True)
         machine.write("/root/.pgpass", "*:*:shop:shop:apples\n", 0o600)
