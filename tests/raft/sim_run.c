@@ -150,6 +150,15 @@ static int print_list(const struct options *options, const struct job *jobs, siz
     return missing;
 }
 
+static void print_more(const struct options *options, const struct job *jobs)
+{
+    const void *totals[JOBS_MAX];
+    for (uint32_t i = 0; i < options->jobs; i++)
+        totals[i] = jobs[i].own;
+    if (options->suite->print_more != NULL)
+        options->suite->print_more(totals, options->jobs);
+}
+
 static int print_totals(const struct options *options, const struct job *jobs)
 {
     bool is_own =
@@ -182,6 +191,7 @@ static int print_totals(const struct options *options, const struct job *jobs)
     missing += print_list(options, jobs, offsetof(struct job, own), options->suite->totals,
                           options->suite->total_count);
     putchar('\n');
+    print_more(options, jobs);
     if (missing != 0)
         puts("sim: something that has to happen never did");
     return missing;

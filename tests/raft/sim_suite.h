@@ -11,7 +11,7 @@ struct sim_total {
     bool is_certain; /* it happens in any few hundred seeds, or the simulator is broken */
 };
 
-enum { SIM_SUITE_TOTALS = 512 }; /* bytes of its own */
+enum { SIM_SUITE_TOTALS = 1024 }; /* bytes of its own */
 
 struct sim_suite {
     const char *name;
@@ -22,6 +22,8 @@ struct sim_suite {
     void (*close)(struct sim_world *world); /* before the world goes; NULL: nothing to do */
     const struct sim_total *totals;         /* of its own bytes */
     size_t total_count;
+    /* Prints further lines, from the own bytes of all jobs; NULL: there are none. */
+    void (*print_more)(const void *const *totals, uint32_t jobs);
     bool is_scripted;             /* servers have no random faults */
     const char *scenario;         /* what --scenario calls it; NULL: there are no others */
     const struct sim_suite *next; /* another scenario */

@@ -8,17 +8,20 @@
 #include <stdint.h>
 
 /* clang-format off */
-/* X(NAME, "word", "INVARIANT", "sentence") */
+/* X(NAME, "word", "INVARIANTS", "sentence") */
 #define EXCEPTION_LIST(X)                                                                          \
     X(PAUSED_HOLDER, "paused-holder", "ONE-HOLDER",                                                \
       "A paused node resumes with the rest of its lease, until the leader's next message ends "    \
       "it within a round trip, and the new holder announces the address again.")                   \
     X(PAIR_APART, "pair-apart", "ONE-HOLDER",                                                      \
-      "If an assumption in the table fails, both nodes may answer until the controllers reach "    \
-      "each other.")                                                                               \
+      "If an assumption of this section fails, both nodes may answer until the controllers "       \
+      "reach each other.")                                                                         \
     X(PAIR_PRIMARIES, "pair-primaries", "ONE-PRIMARY",                                             \
       "The controller next to the old primary then goes on extending its lease, so there can be "  \
       "two primaries until they meet again and a person chooses one.")                             \
+    X(TWO_COPIES, "two-copies", "ONE-PRIMARY, DATA-FIRST",                                         \
+      "After `--accept-loss`, or a boot that the table excludes, each machine can serve a copy "   \
+      "that lacks writes of the other one.")                                                       \
     X(PAUSED_PRIMARY, "paused-primary", "ONE-PRIMARY",                                             \
       "A lease has the assumptions of a VIP lease, so a paused primary may serve for the rest "    \
       "of its lease when it resumes.")                                                             \
@@ -30,23 +33,60 @@
     X(SELF_STARTED, "self-started", "ONE-PRIMARY",                                                 \
       "An instance that a node starts by itself runs next to the active one until Ephor has "      \
       "found and stopped it.")                                                                     \
+    X(DECLARED_STOPPED, "declared-stopped", "ONE-PRIMARY",                                         \
+      "A member that a person has wrongly declared stopped runs until Ephor reaches its node "     \
+      "again.")                                                                                    \
     X(ASYNCHRONOUS, "asynchronous", "DATA-FIRST",                                                  \
       "With asynchronous replication, a failover can lose `max_lag`, and the writes after the "    \
       "last reading of the primary.")                                                              \
-    X(UNNOTICED, "unnoticed", "ORDERED",                                                           \
-      "Until its checks have noticed a failure, Ephor acts as if the service still worked.")       \
+    X(UNSYNCHRONIZED, "unsynchronized", "DATA-FIRST",                                              \
+      "If synchronous replication is switched off and no reading shows that, a failover can "      \
+      "lose the writes of that time.")                                                             \
+    X(ACCEPTED_LOSS, "accepted-loss", "DATA-FIRST, ONE-PRIMARY",                                   \
+      "A person who accepts a loss, or chooses between two copies, gives up the writes that the "  \
+      "chosen member lacks.")                                                                      \
+    X(UNNOTICED, "unnoticed", "ORDERED, NEVER-WORSE",                                              \
+      "Until its checks have noticed a failure or a recovery, Ephor acts on their previous "       \
+      "results.")                                                                                  \
     X(UNEXTENDED, "unextended", "NEVER-WORSE",                                                     \
-      "The leader keeps extending it; otherwise the node's kernel ends it.")                       \
-    X(CUT_OFF, "cut-off", "NEVER-WORSE",                                                           \
+      "Without promises between the nodes, even a healthy holder loses its address if no leader "  \
+      "reaches it in time, as during a slow change of the leader.")                                \
+    X(CUT_OFF, "cut-off", "NEVER-WORSE, TRUTHFUL",                                                 \
       "A node that the controllers cannot reach counts as failed, even if clients still reach "    \
       "it.")                                                                                       \
+    X(FUTILE_ATTEMPT, "futile-attempt", "NEVER-WORSE",                                             \
+      "Ephor cannot always know whether a restart or a move will help, and may try one in vain, "  \
+      "within its budgets.")                                                                       \
+    X(UNDONE_MOVE, "undone-move", "NEVER-WORSE",                                                   \
+      "If the failure of a provider shows only during a planned move, clients lose the service "   \
+      "until Ephor has undone that move.")                                                         \
     X(UNSEEN, "unseen", "TRUTHFUL",                                                                \
       "The status shows what the checks get from the controllers, which can differ from what "     \
       "clients get.")                                                                              \
-    X(LEADERLESS_REPAIR, "leaderless-repair", "JOURNALED",                                         \
+    X(OTHER_STANDBY, "other-standby", "PREDICTED",                                                 \
+      "The failure analysis cannot know which standby will have the newest data, so a failover "   \
+      "may promote another one than predicted.")                                                   \
+    X(READ_ONLY_PRIMARY, "read-only-primary", "QUORUM-ACTS",                                       \
+      "A primary that reports the position of a standby counts as failed, by the leader's "        \
+      "reading alone.")                                                                            \
+    X(STALEMATE, "stalemate", "ACTS-IF-POSSIBLE",                                                  \
+      "While the controllers receive only each other's beacons, a service can stay on a failed "   \
+      "member.")                                                                                   \
+    X(PAIR_KEEPER, "pair-keeper", "LEADER-FRESH",                                                  \
+      "Either of two controllers with Raft extends leases while the other one is missing.")        \
+    X(LEADERLESS_REPAIR, "leaderless-repair", "JOURNALED, LEADER-FRESH",                           \
       "Without a leader, a controller also repairs services on the node where they are.")          \
     X(TIE_BREAKER, "tie-breaker", "JOURNALED",                                                     \
-      "A tie-breaker, the gateway or fence devices, decides which one may.")
+      "With fence devices, a controller switches the other machine off before it can write that "  \
+      "to the journal.")                                                                           \
+    X(UNCOMMITTED_RELEASE, "uncommitted-release", "JOURNALED",                                     \
+      "A controller without a leader follows the end of its log, so it can release an address "    \
+      "before the journal shows why.")                                                             \
+    X(REPEATED_COMMAND, "repeated-command", "RESUME",                                              \
+      "A command whose outcome was not in the log at a takeover runs a second time.")              \
+    X(SEPARATE_BUDGETS, "separate-budgets", "BUDGET",                                              \
+      "Two separated controllers that reach the same node each count only their own restarts "     \
+      "against `restart_budget`.")
 /* clang-format on */
 
 #define WORD(name, ...) EXCEPTION_##name,

@@ -17,4 +17,9 @@ done
 ./whole --servers 1 --scenario databases --seed 94103032 || exit 1
 # A master boots in its role, and becomes unfit before it is promoted again.
 ./whole --servers 1 --scenario switching --seed 94101911 || exit 1
+# Parallel jobs count the same exceptions as a single one.
+count_exceptions() {
+    ./whole --servers 1 --scenario switching --seeds 12 --jobs "$1" | grep '^exceptions:.* [1-9][0-9]* self-started'
+}
+single=$(count_exceptions 1) && [ "$single" = "$(count_exceptions 2)" ] || exit 1
 exec "$(dirname "$0")/whole.sh" 1 800 60 100 96 45 8

@@ -24,7 +24,10 @@
  *   LIVENESS         all is well again, and an address is not held, or an order is still pending
  *
  * and those of tests/raft/sim_check.h. What is judged by is the world's own: what nodes have, what
- * checkers were answered, what was committed; not the functions of the core that are on trial. */
+ * checkers were answered, what was committed; not the functions of the core that are on trial.
+ *
+ * Only whole_excuse lets a violation pass, under a row of exceptions.h. Any other condition of a
+ * check belongs to the statement of its invariant, or to what the scenario stages. */
 #ifndef TESTS_SIM_WHOLE_CHECK_H
 #define TESTS_SIM_WHOLE_CHECK_H
 
@@ -59,6 +62,8 @@ void whole_check_composed(struct whole_controller *controller, const struct whol
 /* The node has set the lifetime of an address by a line of this epoch and boot. */
 void whole_check_set(struct whole_node *node, int32_t vip, uint64_t epoch, bool was_there,
                      bool acquires, const char *boot);
+/* The node has an address that is not granted to it. Does an exception allow that? */
+bool whole_check_excuses_holder(const struct whole_node *node, int32_t vip);
 void whole_check_dropped(struct whole_node *node, int32_t vip); /* is about to be, as told */
 /* `order` is 0 for the restart by a keeper. */
 void whole_check_command(struct whole_node *node, int32_t service, uint64_t order, const char *verb,

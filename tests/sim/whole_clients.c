@@ -53,14 +53,16 @@ void whole_clients_check_command(const struct whole_node *node, int32_t service,
     bool *is_stuck = &whole->health->ailments[service].is_stuck[node->index];
     /* Nobody can know of a recovery after the last possible check. That restart counts as futile.
      */
-    bool is_knowable =
-        whole->world->now_us >= whole->health->ailments[service].backend_back_us + UNDER_WAY_US;
+    bool is_unnoticed =
+        whole->world->now_us < whole->health->ailments[service].backend_back_us + UNDER_WAY_US;
     if (*is_stuck)
         *is_stuck = false;
-    else if (is_knowable && error_percent(node, service) < SERVES_PERCENT)
+    else if (error_percent(node, service) < SERVES_PERCENT &&
+             !whole_excuse(whole, EXCEPTION_UNNOTICED, is_unnoticed))
         sim_broken(whole->world, "NEVER-WORSE", "%s: s%d is restarted on %s, where it serves",
                    c->situation, service + 1, node->name);
-    else if (++c->futile_restarts > c->terms.futile_restarts)
+    else if (!whole_excuse(whole, EXCEPTION_FUTILE_ATTEMPT,
+                           ++c->futile_restarts <= c->terms.futile_restarts))
         sim_broken(whole->world, "NEVER-WORSE", "%s: restart %u cannot help s%d on %s",
                    c->situation, c->futile_restarts, service + 1, node->name);
 }
@@ -81,7 +83,8 @@ static void check_move(struct whole *whole, const struct whole_node *to)
                           ? lasting_error_percent(c->last, service)
                           : error_percent(c->last, service);
     bool helps = lasting_error_percent(to, service) + HARMFUL_PERCENT <= before;
-    if (!helps && ++c->futile_moves > c->terms.futile_moves)
+    enum exception reason = c->terms.is_cut_off ? EXCEPTION_CUT_OFF : EXCEPTION_FUTILE_ATTEMPT;
+    if (!helps && !whole_excuse(whole, reason, ++c->futile_moves <= c->terms.futile_moves))
         sim_broken(whole->world, "NEVER-WORSE", "%s: move %u leads to %s, no better than %s",
                    c->situation, c->futile_moves, to->name, c->last->name);
     if (helps && before < SERVES_PERCENT && c->results[to->index] < COMPARED_RESULTS)
@@ -98,7 +101,9 @@ static void check_loss(struct whole *whole, uint32_t percent)
                          : error_percent(c->first, service_of(whole));
     c->lost_ms += STEP_MS * percent / 100;
     c->fixed_lost_ms += STEP_MS * fixed / 100;
-    if (c->lost_ms > c->fixed_lost_ms + MOVE_MS + 1000 * c->terms.lost_s)
+    int64_t excess_ms = c->lost_ms - c->fixed_lost_ms - MOVE_MS;
+    if (excess_ms > 0 &&
+        !whole_excuse(whole, EXCEPTION_UNEXTENDED, excess_ms <= 1000 * c->terms.lost_s))
         sim_broken(whole->world, "NEVER-WORSE", "%s: clients lose %lld ms, a fixed address %lld ms",
                    c->situation, (long long)c->lost_ms, (long long)c->fixed_lost_ms);
 }

@@ -140,14 +140,15 @@ void whole_cuts_run(struct whole *whole)
     gap_ms += watch(node, CUT_MS);
     set_links(whole, false);
     gap_ms += watch(node, HEALED_MS);
-    /* The other two sites take it over. Without any quorum, the first node that is reached again
-     * may do so, which needs commands only for a database. */
-    if (is_isolated && (!is_cut(whole, home) || whole->profile.is_replicated))
-        return;
-    if (!is_isolated && gap_ms > (may_lapse ? HANDOVER_GAP_MS : 0))
+    if (gap_ms > 0 && !whole_excuse(whole, EXCEPTION_CUT_OFF, is_isolated) &&
+        !whole_excuse(whole, EXCEPTION_UNEXTENDED, may_lapse && gap_ms <= HANDOVER_GAP_MS))
         sim_broken(whole->world, "NEVER-WORSE", "%s is healthy, and did not serve for %lld ms",
                    node->name, (long long)gap_ms);
-    if (whole->totals->commands != before.commands || whole->totals->fences != before.fences)
+    /* The other two sites take it over. Without any quorum, the first node that is reached again
+     * may do so, which needs commands only for a database. */
+    bool needs_commands = is_isolated && (!is_cut(whole, home) || whole->profile.is_replicated);
+    if ((whole->totals->commands != before.commands || whole->totals->fences != before.fences) &&
+        !whole_excuse(whole, EXCEPTION_CUT_OFF, needs_commands))
         sim_broken(whole->world, "NEVER-WORSE",
                    "a healthy member got a command, or was switched off");
 }

@@ -95,22 +95,33 @@ static struct loss give_up_missing(struct whole_database *db, int32_t node)
     return loss;
 }
 
+/* Returns why these writes must not be lost, or NULL if an exception allows it. */
+static const char *find_flaw(struct whole *whole, const struct core *core, struct loss loss,
+                             bool is_accepted)
+{
+    bool is_synchronous = whole->profile.synchronous > 0;
+    bool is_planned = replication_of(core, 0)->is_planned;
+    bool exceeds_lag = !is_synchronous && loss.known > whole->profile.max_lag;
+    if (is_synchronous && !whole_excuse(whole, EXCEPTION_UNSYNCHRONIZED, loss.promised == 0))
+        return "replication is synchronous";
+    if (loss.known > 0 && whole->database->denies_loss)
+        return "the journal reports no loss";
+    if (is_synchronous ? !is_planned
+                       : whole_excuse(whole, EXCEPTION_ASYNCHRONOUS, !is_planned && !exceeds_lag))
+        return NULL;
+    if (whole_excuse(whole, EXCEPTION_ACCEPTED_LOSS, is_accepted))
+        return NULL;
+    return is_planned ? "the move is a planned one" : "that is more than max_lag";
+}
+
 static void check_choice(struct whole *whole, const struct whole_truth *truth,
                          const struct core *core, int32_t node)
 {
     struct whole_database *db = whole->database;
     struct loss loss = give_up_missing(db, node);
-    bool is_accepted = truth->services[0].accepts_loss;
-    const char *flaw = NULL;
+    const char *flaw =
+        loss.all == 0 ? NULL : find_flaw(whole, core, loss, truth->services[0].accepts_loss);
     whole->totals->lost_writes += loss.all;
-    if (whole->profile.synchronous > 0 && loss.promised > 0)
-        flaw = "replication is synchronous";
-    else if (loss.all > 0 && replication_of(core, 0)->is_planned && !is_accepted)
-        flaw = "the move is a planned one";
-    else if (whole->profile.synchronous == 0 && loss.known > whole->profile.max_lag && !is_accepted)
-        flaw = "that is more than max_lag";
-    else if (loss.known > 0 && db->denies_loss)
-        flaw = "the journal reports no loss";
     if (flaw != NULL)
         sim_broken(whole->world, "DATA-FIRST",
                    "n%d is chosen without %u acknowledged writes, %u of them known, and %s",
@@ -148,7 +159,7 @@ void whole_data_check_promoted(const struct whole_node *node)
         return;
     }
     if (node->whole->isolation != NULL && node != db->chosen)
-        return; /* It was replaced during its promotion, and will acknowledge nothing. */
+        return; /* It was replaced during its promotion; the check above judges its commits. */
     for (uint32_t i = 0; i < db->write_count; i++)
         if (is_owed(&db->writes[i]) && !db->writes[i].is_dropped && !db->copies[node->index].has[i])
             sim_broken(node->whole->world, "DATA-FIRST",
@@ -159,7 +170,8 @@ void whole_data_check_promoted(const struct whole_node *node)
 void whole_data_check_discarded(const struct whole_node *node, uint16_t write)
 {
     const struct whole_write *w = &node->whole->database->writes[write];
-    if (is_owed(w) && !(node->whole->forks != NULL && node->whole->forks->has_chosen))
+    bool has_chosen = node->whole->forks != NULL && node->whole->forks->has_chosen;
+    if (is_owed(w) && !whole_excuse(node->whole, EXCEPTION_ACCEPTED_LOSS, has_chosen))
         sim_broken(node->whole->world, "DATA-FIRST",
                    "a rejoin discards b%u:%u on %s, which was acknowledged", w->branch, w->number,
                    node->name);

@@ -195,9 +195,9 @@ static void run_failure(struct drill *d)
                                  : server != d->active ? OUTCOME_MOVED
                                  : d->longest_us > 0   ? OUTCOME_RESTARTED
                                                        : OUTCOME_UNAFFECTED;
-    /* Which standby has the last write is not known beforehand. */
-    bool has_target = result == OUTCOME_MOVED && !whole->profile.is_replicated;
-    if (result != outcome.result || (has_target && server->index != outcome.node))
+    if (result != outcome.result ||
+        (result == OUTCOME_MOVED && server->index != outcome.node &&
+         !whole_excuse(whole, EXCEPTION_OTHER_STANDBY, whole->profile.is_replicated)))
         sim_broken(whole->world, "PREDICTED",
                    "%.80s: s1 is %s (%s), but the analysis said %s (n%d)", text,
                    failure_result_name(result), server == NULL ? "-" : server->name,
@@ -488,7 +488,7 @@ static void run_cable(struct drill *d)
         if (n != machine->index && whole->nodes[n].life != lives[n])
             sim_broken(whole->world, "QUORUM-ACTS", "n%d is switched off after %s lost its cable",
                        n + 1, machine->name);
-    if (d->down_us > 0 && whole->controllers_count > 2)
+    if (d->down_us > 0 && whole->controllers_count > 2) /* Fewer have lost their quorum. */
         sim_broken(whole->world, "LIVENESS", "s1 is down %d s after %s lost its cable", FAILOVER_S,
                    machine->name);
 }

@@ -106,7 +106,8 @@ void whole_forks_check_write(const struct whole_node *node, struct whole_write *
         if (!lacks(node, i))
             continue;
         db->writes[i].is_contested |= write->is_contested;
-        if (!db->writes[i].is_contested && !whole->forks->has_chosen)
+        if (!whole_excuse(whole, EXCEPTION_TWO_COPIES, db->writes[i].is_contested) &&
+            !whole_excuse(whole, EXCEPTION_ACCEPTED_LOSS, whole->forks->has_chosen))
             sim_broken(whole->world, "ONE-PRIMARY", "%s takes clients without b%u:%u", node->name,
                        db->writes[i].branch, db->writes[i].number);
     }
@@ -120,10 +121,14 @@ void whole_forks_check_promoted(const struct whole_node *node)
         struct whole_write *write = &whole->database->writes[i];
         if (!lacks(node, i))
             continue;
-        bool is_foreign = (write->takeovers & ~takeovers_for(node)) != 0 && !forks->was_split;
-        if (forks->has_chosen || (!is_foreign && whole->profile.synchronous == 0))
+        bool is_foreign = (write->takeovers & ~takeovers_for(node)) != 0;
+        bool is_asynchronous = whole->profile.synchronous == 0;
+        if (whole_excuse(whole, EXCEPTION_ASYNCHRONOUS, is_asynchronous && !is_foreign) ||
+            whole_excuse(whole, EXCEPTION_ACCEPTED_LOSS, forks->has_chosen) ||
+            whole_excuse(whole, EXCEPTION_PAIR_PRIMARIES, is_asynchronous && forks->was_split))
             write->is_given_up = true;
-        else if (forks->accepts_loss[node->index] || write->is_contested)
+        else if (whole_excuse(whole, EXCEPTION_TWO_COPIES,
+                              forks->accepts_loss[node->index] || write->is_contested))
             write->is_contested = true;
         else
             sim_broken(whole->world, "DATA-FIRST", "%s is promoted without b%u:%u", node->name,
@@ -163,7 +168,8 @@ void whole_forks_check_now(struct whole *whole)
             forks->apart_us[v] = whole->world->now_us;
         if (!whole_node_holds(&whole->nodes[0], v) || !whole_node_holds(&whole->nodes[1], v))
             continue;
-        if (whole->world->now_us > forks->apart_us[v] + YIELDS_US)
+        if (!whole_excuse(whole, EXCEPTION_PAIR_APART,
+                          whole->world->now_us <= forks->apart_us[v] + YIELDS_US))
             sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
         if (is_unattended(&whole->controllers[1]) || is_unattended(&whole->controllers[2]))
             forks->apart_us[v] = whole->world->now_us;
@@ -209,7 +215,7 @@ static bool only_keeps_database(const struct whole_controller *c)
            whole_members_is_alone(c) && whole_node_holds(c->host, FORKS_DATABASE);
 }
 
-/* A stand-in that cannot reach this holder has to wait for the end, and then probes. */
+/* WAIT-OUT: a stand-in that cannot reach this holder has to wait for the end, and then probes. */
 static bool answers_on_stop_lease(const struct whole_node *node)
 {
     return (serves_web(node) ||
@@ -217,6 +223,7 @@ static bool answers_on_stop_lease(const struct whole_node *node)
            node->addresses[FORKS_WEB].ends_us - whole_node_uptime_us(node) > SERVES_US / 2;
 }
 
+/* ACTS-IF-POSSIBLE demands nothing that the invariants named above forbid. */
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
@@ -227,14 +234,14 @@ static void check_served(struct whole *whole)
         answers_on_stop_lease(&whole->nodes[0]) || answers_on_stop_lease(&whole->nodes[1]))
         forks->event_us = now_us;
     forks->lives = whole->nodes[0].life + whole->nodes[1].life;
-    bool is_due =
-        forks->served_us < now_us && now_us > forks->event_us + SERVES_US && !is_stalemate(whole);
+    bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
         if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[1]) ||
             awaits_stop_lease(&whole->controllers[2]) ||
             only_keeps_database(&whole->controllers[FORKS_MACHINES - n]))
             forks->unfit_us[n] = now_us;
-        if (is_due && now_us > forks->unfit_us[n] + SERVES_US)
+        if (is_due && now_us > forks->unfit_us[n] + SERVES_US &&
+            !whole_excuse(whole, EXCEPTION_STALEMATE, is_stalemate(whole)))
             sim_broken(whole->world, "ACTS-IF-POSSIBLE",
                        "n%d could serve s2, which is down for %lld ms", n + 1,
                        (long long)(now_us - forks->served_us) / 1000);

@@ -24,8 +24,9 @@ struct whole_ailments { /* of one service; a restart cures only is_stuck */
 
 struct whole_terms { /* What Ephor cannot avoid in a situation, because it has to try or to wait. */
     uint32_t futile_restarts, futile_moves;
-    int64_t lost_s; /* in addition to what a fixed address loses */
-    int64_t help_s; /* until clients have the best member; 0: as after a clean failure */
+    int64_t lost_s;  /* by leases that end, in addition to what a fixed address loses */
+    int64_t help_s;  /* until clients have the best member; 0: as after a clean failure */
+    bool is_cut_off; /* The futile moves leave a node that only the controllers cannot reach. */
 };
 
 struct whole_clients {     /* They use the last service. */

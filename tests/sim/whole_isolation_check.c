@@ -5,16 +5,21 @@
 #include "orchestrator/core/replication/replication.h"
 #include "tests/sim/whole_database.h"
 
-static bool accepts_writes(const struct whole_node *node)
+static bool is_active(const struct whole_node *node)
 {
     return !node->is_paused && node->services[0] == WHOLE_RUNS &&
-           (node->whole->database == NULL || (node->leads[0] && whole_database_can_commit(node)));
+           (node->whole->database == NULL || node->leads[0]);
+}
+
+static bool can_commit(const struct whole_node *node)
+{
+    return node->whole->database == NULL || whole_database_can_commit(node);
 }
 
 struct whole_node *whole_isolation_server(struct whole *whole)
 {
     for (struct whole_node *node = whole->nodes; node < whole->nodes + whole->profile.nodes; node++)
-        if (accepts_writes(node) && !whole_warden_closes_ports(node))
+        if (is_active(node) && can_commit(node) && !whole_warden_closes_ports(node))
             return node;
     return NULL;
 }
@@ -26,8 +31,10 @@ void whole_isolation_check_now(struct whole *whole, const struct whole_truth *tr
     for (struct whole_node *node = whole->nodes; node < whole->nodes + whole->profile.nodes;
          node++) {
         whole_warden_watch(node);
-        if (active != NONE && active != node->index && accepts_writes(node) &&
-            !(node->warden.has_failed && !node->warden.has_watchdog))
+        if (active != NONE && active != node->index && is_active(node) &&
+            !whole_excuse(whole, EXCEPTION_DETACHED, !can_commit(node)) &&
+            !whole_excuse(whole, EXCEPTION_CLOSED_PORTS,
+                          node->warden.has_failed && !node->warden.has_watchdog))
             sim_broken(whole->world, "ONE-PRIMARY", "%s serves s1, which is active on n%d",
                        node->name, active + 1);
     }

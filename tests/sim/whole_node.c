@@ -173,12 +173,6 @@ bool whole_node_holds(const struct whole_node *node, int32_t vip)
            (now_us < address->behind_us && now_us < address->opened_us);
 }
 
-/* What was dated before a pause of the machine is beyond what leases can do (safety, limit 10). */
-bool whole_node_is_excused(const struct whole_node *node, int32_t vip)
-{
-    return node->addresses[vip].dated_cs <= node->pause_uptime_cs || node->is_superseded[vip];
-}
-
 static void stop_answering(struct whole_node *node, int32_t vip, const char *why)
 {
     node->addresses[vip].is_there = false;

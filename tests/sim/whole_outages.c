@@ -130,7 +130,8 @@ void whole_outages_run(struct whole *whole)
     if (changes_leader)
         whole_controller_restart_quorum(whole_leader(whole));
     lost_ms += run_for(whole, WATCHED_MS);
-    if (lost_ms > (timing == KNOWN ? 0 : (1 + changes_leader) * UNDO_MS))
+    bool is_undone = timing != KNOWN && lost_ms <= (int64_t)(1 + changes_leader) * UNDO_MS;
+    if (lost_ms > 0 && !whole_excuse(whole, EXCEPTION_UNDONE_MOVE, is_undone))
         sim_broken(whole->world, "NEVER-WORSE",
                    "a planned move costs clients %lld ms, while the provider %s",
                    (long long)lost_ms, timing == KNOWN ? "is known to fail" : "fails");

@@ -154,7 +154,8 @@ static void run_restart(const struct stage *s)
     stage_watch(s, 6000, "the last controller restarted");
 }
 
-/* Both reach the holder, and the one that it obeys stops. */
+/* Both reach the holder, and the one that it obeys stops. The other one outbids it within 8 s, so
+ * only a longer lease is watched. */
 static void run_duel(const struct stage *s)
 {
     cut_log(s, true);

@@ -91,7 +91,8 @@ static void watch(const struct whole_node *holder, int64_t for_ms, bool may_be_c
                 sim_broken(whole->world, "NO-HARM", "%s has lost v%d", holder->name, v + 1);
         if (core != NULL && core_service(core, 0)->phase != PHASE_STEADY)
             sim_broken(whole->world, "NO-HARM", "s1 is moved although it works");
-        if (core != NULL && core_service(core, 0)->verdict == STATE_CRITICAL && !may_be_critical)
+        if (core != NULL && core_service(core, 0)->verdict == STATE_CRITICAL &&
+            !whole_excuse(whole, EXCEPTION_CUT_OFF, may_be_critical))
             sim_broken(whole->world, "TRUTHFUL", "s1 is critical although it works");
     }
 }

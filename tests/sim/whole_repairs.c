@@ -134,7 +134,12 @@ void whole_repairs_check_restart(struct whole_controller *c, const struct whole_
     int64_t now_ms = whole->world->now_us / 1000;
     check_stored(c, node, 's', service);
     budget_spend(restarts, now_ms);
-    if (budget_used(restarts, now_ms, WINDOW_MS) > whole->profile.restart_budget)
+    uint32_t own = budget_used(restarts, now_ms, WINDOW_MS), all = 0;
+    for (int32_t id = 1; id <= whole->controllers_count; id++)
+        all += budget_used(&whole->controllers[id].repairs.restarts[service][node->index], now_ms,
+                           WINDOW_MS);
+    if (all > whole->profile.restart_budget &&
+        !whole_excuse(whole, EXCEPTION_SEPARATE_BUDGETS, own <= whole->profile.restart_budget))
         sim_broken(whole->world, "BUDGET", "%u restarts s%d too often", c->id, service + 1);
     if (whole->profile.has_roles[service] || (has_data(whole, service) && is_superseded(c)))
         sim_broken(whole->world, "ONE-PRIMARY", "%u restarts s%d without a leader", c->id,

@@ -345,9 +345,12 @@ static const struct staging {
     {"all_hang", choose_hang, run_all_hang, {0}},
     {"black_hole", choose_address_check, run_black_hole, {.help_s = 20}},
     {"black_holes", choose_address_check, run_black_holes, {.futile_moves = 2}},
-    {"link_returns", choose_link, run_link, {.futile_moves = 1}},
-    {"dead_switch", choose_switch, run_switch, {.futile_moves = 1}},
-    {"lossy_ssh", choose_lossy_ssh, run_lossy_ssh, {.futile_moves = 5, .lost_s = 15}},
+    {"link_returns", choose_link, run_link, {.futile_moves = 1, .is_cut_off = true}},
+    {"dead_switch", choose_switch, run_switch, {.futile_moves = 1, .is_cut_off = true}},
+    {"lossy_ssh",
+     choose_lossy_ssh,
+     run_lossy_ssh,
+     {.futile_moves = 5, .is_cut_off = true, .lost_s = 15}},
 };
 
 /* A variant gets every second seed of its situation, so that recorded seeds keep their meaning. */

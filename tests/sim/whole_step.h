@@ -37,8 +37,9 @@ struct whole_truth { /* the state after the newest entry that anybody has applie
         uint8_t step;
         uint64_t order;
         /* Its node was switched off, or a person said that it is stopped there, and Ephor still has
-         * to stop it. Nothing else excuses a second active member. */
+         * to stop it. */
         bool is_leftover;
+        bool is_declared; /* It is a leftover for the second reason. */
         struct whole_spent restarts;
     } members[WHOLE_MEMBERS];
     struct {

@@ -72,6 +72,7 @@ void whole_clear(struct whole *whole)
     whole->copy.server = NULL;
     whole_check_reset(whole->check);
     whole_clear_arena(whole);
+    memset(whole->has_applied, 0, sizeof(whole->has_applied));
     whole->fds = 0;
     whole->file = 0;
     snprintf(whole->author, sizeof(whole->author), "ann");
@@ -159,6 +160,15 @@ static void tell_profile(const struct whole *whole)
     if (p->is_replicated)
         whole_trace(whole, "timelines %d, role is checked %d, synchronous %u, max_lag %u",
                     p->has_timelines, p->checks_role, p->synchronous, p->max_lag);
+}
+
+bool whole_excuse(struct whole *whole, enum exception which, bool applies)
+{
+    if (!applies || whole->has_applied[which])
+        return applies;
+    whole_trace(whole, "the exception %s applies", exception_rows[which].word);
+    whole->has_applied[which] = true;
+    return exception_applies(&whole->totals->exceptions, which, applies);
 }
 
 void whole_get_well(struct whole *whole)
@@ -338,6 +348,16 @@ static const struct sim_total role_totals[] = {
 static const struct sim_total crowd_totals[] = {TOTAL(grants, true), TOTAL(lines, true),
                                                 TOTAL(repeats, true), TOTAL(stalls, false)};
 
+_Static_assert(sizeof(struct whole_totals) <= SIM_SUITE_TOTALS, "a job has room for the totals");
+
+static void print_exceptions(const void *const *totals, uint32_t jobs)
+{
+    struct exception_counts sum = {{0}};
+    for (uint32_t i = 0; i < jobs; i++)
+        exceptions_add(&sum, &((const struct whole_totals *)totals[i])->exceptions);
+    exceptions_print(&sum);
+}
+
 #define SCENARIO(word, kind)                                                         \
     static bool run_##word(struct sim_world *world, uint64_t seed, uint32_t servers, \
                            int64_t seconds, void *totals)                            \
@@ -369,9 +389,9 @@ SCENARIO(role_lease, WHOLE_ROLE_LEASE)
 SCENARIO(crowd, WHOLE_CROWD)
 SCENARIO(crowd_failover, WHOLE_CROWD_FAILOVER)
 
-#define SUITE(word, list)                                                        \
-    .name = "whole", .scenario = #word, .run = run_##word, .close = whole_close, \
-    .servers_max = WHOLE_CONTROLLERS, .totals = list##_totals,                   \
+#define SUITE(word, list)                                                                      \
+    .name = "whole", .scenario = #word, .run = run_##word, .close = whole_close,               \
+    .servers_max = WHOLE_CONTROLLERS, .totals = list##_totals, .print_more = print_exceptions, \
     .total_count = sizeof(list##_totals) / sizeof(list##_totals[0])
 static const struct sim_suite failover = {SUITE(crowd_failover, crowd), .is_scripted = true};
 static const struct sim_suite crowd = {SUITE(crowd, crowd), .is_scripted = true, .next = &failover};
