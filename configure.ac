@@ -145,7 +145,12 @@ AS_IF([test "x$with_systemdsystemunitdir" = xauto],
   [systemdsystemunitdir="$with_systemdsystemunitdir"])
 AC_SUBST([systemdsystemunitdir])
 
-AC_CONFIG_FILES([Makefile tests/harness/paths.h])
+dnl Automake would start three processes for each of thousands of dependency files that do not exist yet.
+AC_CONFIG_FILES([Makefile],
+  [ephor_depfiles=$(sed -n 's,^include \(.*\)..DEPDIR.\(/.*\.Po\) .*,\1.deps\2,p' Makefile)
+   echo "$ephor_depfiles" | sed 's,/[[^/]]*$,,' | uniq | xargs -r mkdir -p
+   echo "$ephor_depfiles" | xargs -r touch])
+AC_CONFIG_FILES([tests/harness/paths.h])
 AC_OUTPUT
 AC_MSG_NOTICE([checks that log in to PostgreSQL: $have_pq])
 AC_MSG_NOTICE([checks that log in to MySQL and MariaDB: $have_mariadb])
