@@ -1,6 +1,5 @@
 """Scenarios of observers: they look from more places and are counted, without a vote in the log."""
 import os
-import re
 import signal
 import subprocess
 

@@ -114,10 +114,10 @@ def last_journal(lab):
     longest = ""
     for ctl in commands:
         try:
-            told = ctl("journal", "-n", str(JOURNAL_LINES), check=False).stdout
+            lines = ctl("journal", "-n", str(JOURNAL_LINES), check=False).stdout
         except (subprocess.SubprocessError, OSError):
             continue
-        longest = max(longest, told, key=len)
+        longest = max(longest, lines, key=len)
     return "".join(f"\n      {line[:JOURNAL_WIDTH]}" for line in longest.splitlines())
 
 

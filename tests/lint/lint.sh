@@ -1,16 +1,20 @@
 #!/bin/bash
 # The house rules that a machine can check. Prints FILE:LINE: RULE: what, and fails if there is any.
 #
-#   lint.sh SOURCE-DIR BUILD-DIR [PART]...
+#   lint.sh SOURCE-DIR BUILD-DIR [PART]... [-- C-FILE...]
 #   lint.sh --list                          prints the parts, the quickest first
 #
+# If C files are named, the slow parts "cppcheck" and "tidy" analyse only those.
 # The part "planted" plants one violation of each own rule in a copy and expects it to be found.
 # shellcheck disable=SC2046 # no file of ours has a blank in its name
 set -uo pipefail
 export LC_ALL=C
-parts=(format rules documents objects python shell planted javascript cppcheck tidy)
+parts=(format rules documents objects bugs python shell planted javascript cppcheck tidy)
 if [ "${1:-}" = --list ]; then echo "${parts[@]}"; exit; fi
-[ $# -le 2 ] || parts=("${@:3}")
+arguments=" ${*:3}" analysed=()
+[[ $arguments != *' -- '* ]] || read -ra analysed <<<"${arguments#* -- }"
+read -ra named <<<"${arguments%% -- *}"
+[ ${#named[@]} = 0 ] || parts=("${named[@]}")
 src=$(cd "$1" && pwd)
 build=$(cd "$2" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)
@@ -19,6 +23,7 @@ found=0
 tell() { printf '%s\n' "$1"; found=$((found + 1)); }
 tell_all() { local line; while IFS= read -r line; do [ -z "$line" ] || tell "$line"; done; }
 sources() { (cd "$1" && find orchestrator checks actions etc tests -name '*.[ch]' | sort); }
+only_analysed() { if [ ${#analysed[@]} = 0 ]; then cat; else grep -xFf <(printf '%s\n' "${analysed[@]}"); fi; }
 tidied() { sources "$1" | grep '\.c$' | grep -vxFf "$here/untidy.txt"; }
 objects_in() { # FOLDER...: of the product, below orchestrator/
     find "${@/#/$build/orchestrator/}" -name '*.o' ! -name 'libexplorer*' ! -name '*planted*' ! -name 'test_*' \
@@ -203,6 +208,17 @@ lint_objects() {
     tell_all < <(globals $(objects_in .) "$build"/actions/node/*.o)
 }
 
+# CI builds only some planted bugs. This shows at once that the code has changed under any of them.
+lint_bugs() {
+    local folder bug
+    folder=$(mktemp -d)
+    for bug in $(sed -n 's,^\([a-z][a-z0-9_/]*\) |.*,planted/\1.bug,p' tests/planted/bugs.txt); do
+        tell_all < <(cd "$folder" && sh "$src/tests/planted/build.sh" "$src" "$bug" '' true 2>&1 |
+            sed 's,^,tests/planted/bugs.txt:1: bug: ,')
+    done
+    rm -rf "$folder"
+}
+
 # The version that Debian 12 and 13 both have: each version formats in another way.
 lint_format() {
     has_tools clang-format-19 || return
@@ -211,11 +227,13 @@ lint_format() {
 
 lint_cppcheck() {
     has_tools cppcheck || return
+    mapfile -t files < <(sources "$src" | grep -E '^(orchestrator|checks|actions/node)/.*\.c$' | only_analysed)
+    [ ${#files[@]} -gt 0 ] || return 0
     tell_all < <(cppcheck --quiet --std=c11 --inline-suppr --enable=warning,portability \
         --suppress=missingIncludeSystem --suppress=unknownMacro --suppress=nullPointerOutOfMemory \
         --suppress=nullPointerArithmeticOutOfMemory --suppress=normalCheckLevelMaxBranches \
         -j "$(nproc)" -I "$src" --template='{file}:{line}: cppcheck: {id}: {message}' \
-        orchestrator checks actions/node 2>&1 | grep ': cppcheck: ')
+        "${files[@]}" 2>&1 | grep ': cppcheck: ')
 }
 
 lint_tidy() {
@@ -233,9 +251,9 @@ lint_tidy() {
             FILE -- -std=c11 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null |
             grep -E 'warning:|error:'
     }
-    tell_all < <(tidied "$src" | grep -v '^tests/' | tidy)
+    tell_all < <(tidied "$src" | only_analysed | grep -v '^tests/' | tidy)
     # Each assertion of libcheck expands to several statements and branches, which the reader of a test does not see.
-    tell_all < <(tidied "$src" | grep '^tests/' |
+    tell_all < <(tidied "$src" | only_analysed | grep '^tests/' |
         tidy '  - {key: readability-function-cognitive-complexity.IgnoreMacros, value: true}
   - {key: readability-function-size.StatementThreshold, value: 800}')
     tell_all < <(grep -v '^#' "$here/untidy.txt" | grep -vxFf <(sources "$src") |
@@ -258,6 +276,7 @@ lint_python() {
     tell_all < <(mypy --strict --allow-untyped-calls --allow-untyped-decorators --follow-imports=silent --cache-dir=/dev/null \
         --scripts-are-modules "${annotated[@]}" 2>&1 | grep -v '^Success: ')
     tell_all < <(flake8 --max-line-length 120 "${linted[@]}")
+    tell_all < <(grep '\.py$' "$here/unannotated.txt" | xargs flake8 --extend-ignore=E1,E3,E501,W5)
 }
 
 lint_javascript() {
