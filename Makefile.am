@@ -15,6 +15,15 @@ TEST_VARIABLES = SEEDS_DIVISOR=10 LSAN_OPTIONS=print_suppressions=0:suppressions
 AM_TESTS_ENVIRONMENT = export $(TEST_VARIABLES);
 endif
 
+# Benchmarks and packages depend on this target. The last -O decides, as it does for the compiler.
+OPTIMIZATION = $(filter -O2 -O3,$(lastword $(filter -O%,$(CFLAGS))))
+INSTRUMENTATION = $(filter -fsanitize=% --coverage,$(EPHOR_CFLAGS) $(CFLAGS))
+.PHONY: require-optimized
+require-optimized:
+	@test -n '$(OPTIMIZATION)' -a -z '$(INSTRUMENTATION)' || { \
+	  echo "$(abs_builddir) is not optimized as shipped: run './quickstart optimized', and use build-optimized/" >&2; \
+	  exit 1; }
+
 bin_PROGRAMS =
 sbin_PROGRAMS =
 pkglibexec_PROGRAMS =

@@ -83,13 +83,21 @@ RUNNER = python3 $(srcdir)/tests/runner --build $(builddir)
 .PHONY: check-fast list-tests programs
 check-fast:
 	@$(RUNNER) fast
+objects_of = $(foreach file,$1,$($(subst /,_,$(subst -,_,$(subst .,_,$(file))))_OBJECTS))
+ALL_OBJECTS = $(call objects_of,$(LIBRARIES) $(PROGRAMS))
+TEST_OBJECTS = $(filter tests/%,$(call objects_of,$(check_LIBRARIES) $(check_PROGRAMS) $(EXTRA_PROGRAMS)))
 list-tests:
-	@$(foreach list,TESTS FAST_TESTS SHIPPED_TESTS VIRTUAL_TESTS TEST_VARIABLES,echo '$(list) = $($(list))';)
+	@$(foreach list,TESTS FAST_TESTS SHIPPED_TESTS VIRTUAL_TESTS TEST_VARIABLES ALL_OBJECTS,$(info $(list) = $($(list))))
+	@$(foreach test,$(check_PROGRAMS),$(info $(test)_SOURCES = $($(test)_SOURCES))):
 programs: $(BUILT_SOURCES) config.h tests/harness/paths.h
 	@$(MAKE) $(AM_MAKEFLAGS) $(WANTED)
 # The programs that scripts among FAST_TESTS start, and those that scripts start in the build without sanitizers.
 FAST_NEEDS = actions/gate
 SHIPPED_NEEDS = made_up_series perfitems resident_c stage tests/modules/echo.so
+
+# A benchmark refuses any build but an optimized one, except when it only shows that it works.
+BENCHMARKS != sed -n 's/^\(bench-[a-z-]*\):.*/\1/p' $(srcdir)/tests/*/local.mk $(srcdir)/orchestrator/*/local.mk
+$(BENCHMARKS) bench: $(if $(BENCH_BRIEF),,require-optimized)
 
 # Every supported platform, each in a folder of its own; needs root, debootstrap and hours. Only some:
 # PLATFORMS="clang arm64".

@@ -21,7 +21,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
 from cluster import Cluster  # noqa: E402
 from lab import Lab, Skipped, Tool, wait_for  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 from scenario import HASTY  # noqa: E402
 from summary import MEASURES  # noqa: E402
 
@@ -213,7 +213,7 @@ def measure(name: str, contender: Contender, runs: int, seconds: float) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True)
+    parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("--counts", type=int, nargs="+", default=[1, 20, 100, 300, 1000])
     parser.add_argument("--versions", type=int, nargs="+", choices=NETWORKS, default=[4, 6])
     parser.add_argument("--runs", type=int, default=3)

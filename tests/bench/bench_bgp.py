@@ -8,7 +8,7 @@ import statistics
 import sys
 
 sys.dont_write_bytecode = True
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 from contenders import Ephor  # noqa: E402
 import bgp  # noqa: E402
 from lab import Skipped, need  # noqa: E402
@@ -43,7 +43,7 @@ SITUATIONS = {"link cut": (lambda c, n: c.lab.lab("cut", n), lambda c, n: c.lab.
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", default=".")
+    parser.add_argument("--build", type=optimized_build, default=".")
     parser.add_argument("--runs", type=int, default=10)
     parser.add_argument("--brief", action="store_true", help="one fault with BIRD, to show that this works")
     args = parser.parse_args()

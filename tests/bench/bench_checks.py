@@ -33,7 +33,7 @@ from icinga import Icinga  # noqa: E402
 from lab import LocalConnection  # noqa: E402
 from harness import free_port, wait_for  # noqa: E402
 from resident import resident_kib  # noqa: E402
-from result import result_add  # noqa: E402
+from result import optimized_build, result_add  # noqa: E402
 from summary import MEASURES  # noqa: E402
 
 TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
@@ -507,7 +507,7 @@ def tell_highest(bench):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
-    parser.add_argument("--build", default="build", help="the build folder")
+    parser.add_argument("--build", type=optimized_build, default="build-optimized", help="the build folder")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=10, help="for each measurement")
     parser.add_argument("--checks", type=int, default=200, help="plugins a second")

@@ -22,7 +22,7 @@ from lab import wait_for  # noqa: E402
 from patroni_cluster import ETCD_PORT, REST_PORT, Patroni  # noqa: E402
 from postgres_rounds import Postgres  # noqa: E402
 from replicated import NODES, PATIENCE, command, is_whole, kill  # noqa: E402
-from result import exit_late, exit_skipped, result_add  # noqa: E402
+from result import exit_late, exit_skipped, optimized_build, result_add  # noqa: E402
 from runner.results import Status  # noqa: E402
 from scenario import HASTY, SCENARIOS, scenario  # noqa: E402
 
@@ -257,7 +257,7 @@ def report(build, names):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", default=".", type=os.path.abspath)
+    parser.add_argument("--build", type=optimized_build, default=".")
     parser.add_argument("--jobs", type=int, default=3, help="labs side by side (3: both of Patroni, one of Ephor)")
     parser.add_argument("names", nargs="*", help=f"parts of {', '.join(s.name for s in SCENARIOS)}; by default all")
     args = parser.parse_args()

@@ -23,7 +23,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
 from lab import LocalConnection, wait_for  # noqa: E402
 from resident import resident_kib  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 
 BLACKBOX = "prometheus-blackbox-exporter"
 DISCOVERED = "Ephor, discovered services"
@@ -156,7 +156,7 @@ def measure(name: str, count: int, args: argparse.Namespace) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True)
+    parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("--targets", type=int, default=10000)
     parser.add_argument("--interval", type=int, default=30, help="of the checks, in seconds")
     parser.add_argument("--period", type=int, default=60, help="seconds between two waves")

@@ -30,7 +30,7 @@ import time
 sys.dont_write_bytecode = True
 from bench_checks import NODES, Ephor, Nagios, free_port, wait_for, write  # noqa: E402
 from icinga import Icinga  # noqa: E402
-from result import result_add  # noqa: E402
+from result import optimized_build, result_add  # noqa: E402
 
 CGI = "/usr/lib/cgi-bin/nagios4"
 BAD = 40  # services; on one node, since trouble on many is taken for that of the controller
@@ -226,7 +226,7 @@ def tell(name, rounds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
-    parser.add_argument("--build", default="build", help="the build folder")
+    parser.add_argument("--build", type=optimized_build, default="build-optimized", help="the build folder")
     parser.add_argument("--services", type=int, default=10000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=0.5, help="for each measurement, at least")

@@ -21,7 +21,7 @@ from contenders import Ephor, Keepalived, has_keepalived  # noqa: E402
 from failover_budget import print_budget  # noqa: E402
 from fast_profile import journal_of  # noqa: E402
 from lab import VIP, Failed, Late, Skipped, Tool  # noqa: E402
-from result import exit_late, exit_skipped, result_add  # noqa: E402
+from result import exit_late, exit_skipped, optimized_build, result_add  # noqa: E402
 
 GOALS_MS = {"service failure": (250, 150), "holder's link cut": (1200, 300), "planned switchover": (30, 30)}
 EPHORS = ("Ephor", "Ephor, fast")
@@ -96,7 +96,7 @@ def before_command(c):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", default=".")
+    parser.add_argument("--build", type=optimized_build, default=".")
     parser.add_argument("--runs", type=int, default=20)
     parser.add_argument("--partition", type=int, default=5, help="seconds between the nodes")
     args = parser.parse_args()

@@ -23,7 +23,7 @@ import pair  # noqa: E402
 import promises  # noqa: E402
 from contenders import Ephor, Keepalived, has_keepalived  # noqa: E402
 from lab import Failed, Late, Skipped, wait_for  # noqa: E402
-from result import exit_late, exit_skipped, result_add  # noqa: E402
+from result import exit_late, exit_skipped, optimized_build, result_add  # noqa: E402
 
 KEEPALIVED = "Keepalived, 1 s"
 AFTERMATH_S = 2  # The client goes on for two leases after all is well again.
@@ -294,7 +294,7 @@ PARTS = ("controllers", "quorum", "engines", "standby", "holder")
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", default=".")
+    parser.add_argument("--build", type=optimized_build, default=".")
     parser.add_argument("--runs", type=int, default=10, help="of each failover (10)")
     parser.add_argument("--off", type=float, default=600, help="seconds without any controller (600)")
     parser.add_argument("--seconds", type=float, default=5, help="that each other event lasts (5)")

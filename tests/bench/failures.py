@@ -10,7 +10,7 @@ import sys
 import tempfile
 import time
 
-from result import result_add
+from result import optimized_build, result_add
 
 RACK = 10  # nodes behind one switch
 START = 'run = "active"; start = [ "true" ]; stop = [ "true" ];'
@@ -57,7 +57,7 @@ def processor_seconds() -> float:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True)
+    parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("--nodes", type=int, default=50)
     parser.add_argument("--services", type=int, default=5000)
     parser.add_argument("--capacity", type=int, default=0, help="of each node; 0: no limit")

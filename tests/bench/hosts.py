@@ -20,7 +20,7 @@ from addresses import cpu_seconds  # noqa: E402
 from hosts_lab import PATIENCE_S, Fleet  # noqa: E402
 from lab import HANG_S, VIP, Skipped, Tool, ask, claim, wait_for  # noqa: E402
 from resident import resident_kib  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 
 NRPE_PERIOD_S = 0.5
 GAP_S = 5
@@ -235,7 +235,7 @@ def run_part(name: str, args: argparse.Namespace) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True)
+    parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; all, if none is given")
     parser.add_argument("--hosts", type=int, help="another number of hosts")
     parser.add_argument("--checks", nargs="+", choices=CHECKS, help="single built-in checks, or those of setup")

@@ -14,7 +14,7 @@ from typing import NamedTuple
 sys.dont_write_bytecode = True
 from addresses import Ephor, cpu_seconds  # noqa: E402
 from lab import Skipped  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 
 CONTROLLERS, NODES = ("c1", "c2", "c3"), ("n1", "n2")
 
@@ -70,7 +70,7 @@ def print_table(columns: dict[str, dict[str, Cost]]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build", required=True)
+    parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("--release", help="the folder with its programs, built by tests/lab/release.sh")
     parser.add_argument("--seconds", type=float, default=60)
     parser.add_argument("names", nargs="*", help="the contenders: release, shell, ephor-node")

@@ -1,11 +1,20 @@
 """Figures for "make bench", like result.h."""
 import os
+import subprocess
 import sys
 from types import TracebackType
 from typing import NoReturn
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from outcome import is_late  # noqa: E402
+
+
+def optimized_build(folder: str) -> str:
+    """The type of the option --build. As in tests/local.mk, only a brief run accepts another build."""
+    check = ["env", "-u", "MAKEFLAGS", "make", "-s", "-C", folder, "require-optimized"]
+    if not os.environ.get("BENCH_BRIEF") and subprocess.run(check, check=False).returncode != 0:
+        sys.exit(1)
+    return os.path.abspath(folder)
 
 
 def write_line(text: str) -> None:

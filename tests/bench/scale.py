@@ -18,7 +18,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from harness import Daemon, LocalConnection, claim, wait_for  # noqa: E402
 from resident import private_kib  # noqa: E402
-from result import exit_skipped, result_add  # noqa: E402
+from result import exit_skipped, optimized_build, result_add  # noqa: E402
 
 NODES = 100
 LATE_S = 1.0
@@ -158,7 +158,7 @@ def reload(daemon):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", default="build")
+    parser.add_argument("--build", type=optimized_build, default="build-optimized")
     parser.add_argument("--services", type=int, nargs="+", default=[10000, 50000])
     parser.add_argument("--interval", type=int, default=120, help="of the checks, in seconds")
     parser.add_argument("--results", type=int, default=1, help="of each check, before memory is measured")

@@ -323,7 +323,7 @@ def check(build: str, benchmark: str) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n", maxsplit=1)[0])
-    parser.add_argument("--build", default="build", help="the build folder")
+    parser.add_argument("--build", default="build-optimized", help="the build folder")
     parser.add_argument("--check", metavar="bench-NAME", help="only prove that this one works")
     parser.add_argument("benchmarks", nargs="*", metavar="bench-NAME", help="all, if none is given")
     options = parser.parse_args()

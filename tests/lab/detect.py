@@ -18,6 +18,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from lab import TOP, Lab, wait_for  # noqa: E402
+from bench.result import optimized_build  # noqa: E402
 
 PACE = 'interval = "1s"; timeout = "1s"; retry = "300ms"; fall = 3; rise = 2;'
 VARIANTS = {
@@ -83,7 +84,7 @@ def measure(build, settings, runs):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", default=os.path.join(TOP, "build"))
+    parser.add_argument("--build", type=optimized_build, default=os.path.join(TOP, "build-optimized"))
     parser.add_argument("--runs", type=int, default=50)
     args = parser.parse_args()
     print("| three controllers, interval 1 s | median | p99 | fastest |\n| --- | --- | --- | --- |")

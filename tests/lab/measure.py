@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from lab import TOP, VIP, Lab, wait_for  # noqa: E402
+from bench.result import optimized_build  # noqa: E402
 
 SITUATIONS = {
     "nginx killed, restarted on its node": ("kill-service", "n1"),
@@ -111,7 +112,7 @@ def takeovers(args):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", default=os.path.join(TOP, "build"))
+    parser.add_argument("--build", type=optimized_build, default=os.path.join(TOP, "build-optimized"))
     parser.add_argument("--runs", type=int, default=10)
     parser.add_argument("--takeover", action="store_true")
     args = parser.parse_args()

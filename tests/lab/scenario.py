@@ -7,8 +7,8 @@ import os
 from lab import Skipped
 
 SCENARIOS = []
-# "./quickstart test" runs the quick scenarios as shipped. "test deep" runs the sanitized ones, which cover each
-# process, each kind of input from outside and each kind of action. "test all" also runs the slow ones.
+# "./quickstart test deep" runs the quick scenarios as shipped, and with sanitizers the sanitized ones, which cover
+# each process, each kind of input from outside and each kind of action. "test all" also runs the slow ones.
 TIERS = ("quick", "sanitized", "slow")
 
 # Settings that stand in the way of many failovers in a short time.

@@ -1,6 +1,8 @@
 """Runs tests in a configured build. BUILD/test-logs/ keeps their output, and results.jsonl there their durations."""
 import argparse
+import contextlib
 import functools
+import math
 import os
 import shutil
 import signal
@@ -10,21 +12,24 @@ import time
 sys.dont_write_bytecode = True
 sys.path[0] = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 from runner import logs, quick, rest  # noqa: E402
-from runner.choice import choose  # noqa: E402
+from runner.changes import read_changes, read_commit  # noqa: E402
+from runner.choice import choose, narrow  # noqa: E402
 from runner.jobs import PROCESSORS  # noqa: E402
 from runner.quick import Parts  # noqa: E402
 from runner.results import Results, conclude  # noqa: E402
 from runner.scheduler import run_jobs  # noqa: E402
+from runner.share import Share, describe_omissions, plan_rounds  # noqa: E402
 
 SCOPES = {
     "fast": "the tests that need no root, no server and no real time",
     "bench": "each benchmark, for a moment",
-    "quick": "(the default) lint, and the tests that fit into 15 minutes on two cores",
-    "deep": "static analysis, the tests with sanitizers or a browser, and brief simulations",
+    "quick": "(the default) the fast tests, and failovers in the lab; without optimization",
+    "deep": "lint, the tests of the optimized build and with sanitizers, and brief simulations",
     "rest": "the tests that quick and deep omit",
-    "share": "deep, this commit's share of the rest, those of recently changed subjects, and other compilers",
+    "share": "lint of recent changes, generated installations, the system test, and what fits of all others",
     "all": "quick, deep, rest, and other compilers",
 }
+SHARE_S = 30 * 60
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,38 +41,63 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--list", action="store_true", help="only print the parts and their tests")
     parser.add_argument("--resume", action="store_true", help="keep the previous results, and omit what has passed")
     parser.add_argument("--since", metavar="COMMIT", help="for share: changes after it are recent (one day of commits)")
+    parser.add_argument("--until", type=float, default=time.time() + SHARE_S, metavar="TIME",
+                        help=f"for share: when it should end, in seconds since 1970 (in {SHARE_S // 60} minutes)")
     parser.add_argument("--jobs", type=int, default=2 * PROCESSORS + 1, help="tests in real time that run at once")
     parser.add_argument("--build", default="build", help="the build folder")
+    parser.add_argument("--optimized", help="the build folder for other scopes than fast and quick (the same)")
     args = parser.parse_intermixed_args()
     if args.scope not in SCOPES:
         args.scope, args.names = "quick", [args.scope, *args.names]
     return args
 
 
-def list_stages(scope: str, build: str, since: str | None) -> list[Parts]:
+def list_stages(args: argparse.Namespace) -> list[Parts]:
+    scope, optimized = args.scope, args.optimized
     if scope == "fast":
-        return [quick.list_fast(build)]
+        return [quick.list_fast(args.build)]
     if scope == "bench":
-        return [{"bench": quick.list_benchmarks(build)}]
-    stages = quick.list_stages(build) if scope in ("quick", "all") else []
-    if scope in ("deep", "share", "all"):
-        stages += quick.list_deep_stages(build)
-    if scope in ("rest", "share", "all"):
-        parts = rest.list_share(build, since) if scope == "share" else rest.list_parts(build)
-        parts |= rest.list_searches(build) | rest.list_speed(build) | rest.list_system(build)
-        stages.append(parts | (rest.list_compilers(build) if scope != "rest" else {}))
+        return [{"bench": quick.list_benchmarks(optimized)}]
+    stages = [quick.list_quick(args.build)] if scope in ("quick", "all") else []
+    if scope in ("deep", "all"):
+        stages += quick.list_deep_stages(optimized)
+    if scope in ("rest", "all"):
+        parts = rest.list_parts(optimized) | rest.list_searches(optimized)
+        # "make check-upgrade" chooses tests by name in a build that may have no sanitized one.
+        if not args.names or quick.is_configured(os.path.join(optimized, "asan")):
+            parts |= rest.list_sanitized_searches(optimized)
+        parts |= rest.list_speed(optimized) | rest.list_system(optimized)
+        stages.append(parts | (rest.list_compilers(optimized) if scope == "all" else {}))
     return stages
 
 
-def run_stages(stages: list[Parts], args: argparse.Namespace, results: Results) -> None:
-    begin = time.monotonic()
+def print_stage(parts: Parts, note: str = "") -> None:
+    for part, jobs in parts.items():
+        print("".join(f"{part:10} {job.name}{' (alone)' * job.alone}{note}\n" for job in jobs), end="")
 
-    def announce(text: str) -> None:
-        print(f"{time.strftime('%H:%M:%S', time.gmtime(time.monotonic() - begin))}  {text}", flush=True)
-    for parts in filter(None, stages):
-        announce(", ".join(f"{part} ({len(jobs)})" for part, jobs in parts.items()))
-        run_jobs(sum(parts.values(), []), args.jobs, results, functools.partial(logs.attempt, args.build))
-    announce(f"the total; output and durations are in {logs.folder_of(args.build)}/")
+
+class Run:
+    def __init__(self, args: argparse.Namespace, results: Results) -> None:
+        self.args, self.results, self.begin = args, results, time.monotonic()
+        logs.open_log(args.build, "results.jsonl", "a" if args.resume else "w").close()
+
+    def announce(self, text: str) -> None:
+        print(f"{time.strftime('%H:%M:%S', time.gmtime(time.monotonic() - self.begin))}  {text}", flush=True)
+
+    def run_stage(self, parts: Parts, until: float = math.inf) -> None:
+        self.announce(", ".join(f"{part} ({len(jobs)})" for part, jobs in parts.items()))
+        run_jobs(sum(parts.values(), []), self.args.jobs, self.results,
+                 functools.partial(logs.attempt, self.args.build), until=until)
+
+    def run_while_time_remains(self, share: Share, candidates: Parts) -> None:
+        order = share.order(candidates, read_commit()[0])
+        for jobs in plan_rounds(order, lambda: float(self.args.until) - time.time()):
+            self.run_stage(narrow(candidates, jobs), self.args.until)
+        ran = {result.name for result in self.results.added}
+        left_out = narrow(candidates, [job for job in order if job.name not in ran])
+        with logs.open_log(self.args.build, "left-out.txt") as file, contextlib.redirect_stdout(file):
+            print_stage(left_out)
+        print(describe_omissions(candidates, left_out, share.changes, file.name), end="")
 
 
 def main() -> int:
@@ -78,15 +108,22 @@ def main() -> int:
         os.environ["PATH"] = os.pathsep.join((os.path.dirname(sys.executable), os.environ["PATH"]))
     args = parse_arguments()
     args.build = os.path.abspath(args.build)
-    path = os.path.join(logs.folder_of(args.build), "results.jsonl")
-    results = Results(path, resume=args.resume)
-    stages = choose(list_stages(args.scope, args.build, args.since), args.names, results)
+    args.optimized = os.path.abspath(args.optimized or args.build)
+    results = Results(os.path.join(logs.folder_of(args.build), "results.jsonl"), resume=args.resume)
+    share = Share(args.build, args.optimized, read_changes(args.since)) if args.scope == "share" else None
+    stages = choose([share.required, share.candidates] if share else list_stages(args), args.names, results)
+    candidates = stages.pop() if share else {}
     if args.list:
-        for part, jobs in (item for parts in stages for item in parts.items()):
-            print("".join(f"{part:10} {job.name}{' (alone)' * job.alone}\n" for job in jobs), end="")
+        for parts in stages:
+            print_stage(parts)
+        print_stage(candidates, " (if time remains)")
         return 0
-    logs.open_log(args.build, "results.jsonl", "a" if args.resume else "w").close()
-    run_stages(stages, args, results)
+    run = Run(args, results)
+    for parts in filter(None, stages):
+        run.run_stage(parts)
+    if share:
+        run.run_while_time_remains(share, candidates)
+    run.announce(f"the total; output and durations are in {logs.folder_of(args.build)}/")
     return conclude(results)
 
 

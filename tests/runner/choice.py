@@ -18,11 +18,16 @@ def choose(stages: list[Parts], names: list[str], earlier: Results) -> list[Part
             return True
         return name == part if name in known else name in job.name
 
-    def narrow(part: str, jobs: list[Job]) -> list[Job]:
+    def keep(part: str, jobs: list[Job]) -> list[Job]:
         return [job for job in jobs
                 if job.name not in passed and (not names or any(is_named(name, part, job) for name in names))]
     for name in names:
         if not any(is_named(name, *each) for each in everything):
             sys.exit(f"'{name}' chooses no test of this scope; --list prints them\n"
                      f"parts: {', '.join(known)}\nsubjects: {', '.join(SUBJECTS)}")
-    return [{part: chosen for part, jobs in parts.items() if (chosen := narrow(part, jobs))} for parts in stages]
+    return [{part: chosen for part, jobs in parts.items() if (chosen := keep(part, jobs))} for parts in stages]
+
+
+def narrow(parts: Parts, jobs: list[Job]) -> Parts:
+    names = {job.name for job in jobs}
+    return {part: kept for part, group in parts.items() if (kept := [job for job in group if job.name in names])}

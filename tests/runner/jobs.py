@@ -28,10 +28,12 @@ class Job:
     alone: bool = False  # it needs the whole machine, or would disturb others
     contained: bool = False  # it runs in namespaces of its own
     prepare: Sequence[str] = ()  # a command that builds what it needs
+    targets: Sequence[str] = ()  # Jobs with the same `prepare` share one run of it, which gets all these as arguments.
     prepare_seconds: int = 0
     computes: bool = False  # it does not depend on real time, so a busy machine cannot change its result
     nice: int = 0
     source: str = ""  # the file that defines it, below tests/
+    inputs: Sequence[str] = ()  # further files of the tree whose change selects it in CI
 
 
 def contained(*command: str) -> list[str]:

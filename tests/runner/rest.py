@@ -1,22 +1,16 @@
-"""The tests that "./quickstart test" has no time for, and their division into shares for CI."""
-import math
+"""The tests that "./quickstart test" and "./quickstart test deep" have no time for."""
+import dataclasses
 import os
-import subprocess
 import sys
-from collections.abc import Iterable
 
+from runner.changes import read_commit
+from runner.durations import COUNTED_BUILD_S, TOOLS, look_up
 from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
 from runner.quick import (COMPUTING_LIMIT_S, COUNTED_TESTS, SLOW_BENCHMARKS, Makefile, Parts, list_benchmarks,
                           list_scenarios, make)
-from runner.subjects import SUBJECTS
 
 LABS = {"lab": "lab/run.py", "engines": "lab/engines.py", "disks": "lab/engines_disk.py",
         "outages": "outages/reproduce.py"}
-# CI has about an hour on two cores: 20 minutes for the quick and deep tests, 12 for a system test, and these.
-SHARE_S = 8 * 60
-CHANGED_MAX_S = 25 * 60
-PLANNED_SLOTS = 4
-RECENT_S = 24 * 3600
 
 
 def script(build: str, name: str, seconds: int, source: str, *arguments: str) -> Job:
@@ -55,7 +49,7 @@ def list_guides(build: str) -> list[Job]:
 
 
 def list_parts(build: str) -> Parts:
-    """The tests that are divided into shares."""
+    """The slow tests in real time. Each belongs to a subject."""
     # The tests have just run, so this only shows that the archive builds, installs, uninstalls and cleans up.
     distcheck = make(build, "distcheck", "DISTCHECK_CONFIGURE_FLAGS=CFLAGS=-O0", "TESTS=tests/packages/test_version.sh",
                      "check_PROGRAMS=", "check_LIBRARIES=")
@@ -97,97 +91,35 @@ def list_parts(build: str) -> Parts:
 
 
 def list_system(build: str) -> Parts:
-    command = [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--seeds", "1", "--first"]
-    return {"system": [Job("system_test", [*command, str(read_commit()[1])], 660, limit=2400, alone=True)]}
+    """The packages and the image are made while other tests run, because the system test runs alone."""
+    command = [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build]
+    return {"system": [Job("system_packages", [*command, "--prepare"], 300, COMPUTING_LIMIT_S, computes=True),
+                       Job("system_test", [*command, "--seeds", "1", "--first", str(read_commit()[1])], 200,
+                           limit=2400, alone=True)]}
 
 
 def list_searches(build: str) -> Parts:
-    """The explorers and simulations at their full size, with planted bugs, and with sanitizers."""
-    shipped, sanitized = Makefile(build), Makefile(os.path.join(build, "asan"))
-    return {"searches": shipped.search_jobs(), "planted": shipped.planted_jobs(), "sanitized": sanitized.search_jobs()}
+    """The explorers and simulations at their full size, and with planted bugs."""
+    shipped = Makefile(build)
+    return {"searches": shipped.search_jobs(), "planted": shipped.planted_jobs()}
+
+
+def list_sanitized_searches(build: str) -> Parts:
+    return {"sanitized": Makefile(os.path.join(build, "asan")).search_jobs()}
 
 
 def list_speed(build: str) -> Parts:
-    benchmarks = [job for job in list_benchmarks(build) if job.name not in SLOW_BENCHMARKS]
-    return {"speed": Makefile(build).jobs(COUNTED_TESTS, "stage_counted", "made_up_series") + benchmarks}
+    counted = [dataclasses.replace(job, prepare_seconds=COUNTED_BUILD_S)
+               for job in Makefile(build).jobs(COUNTED_TESTS, "stage_counted", "made_up_series")]
+    return {"speed": counted + [job for job in list_benchmarks(build) if job.name not in SLOW_BENCHMARKS]}
 
 
-def list_compilers(build: str) -> Parts:
-    """Other compilers warn of other things."""
-    clang = as_owner(build, os.path.join(TESTS, "platforms", "clang.sh"))
-    cross = as_owner(build, "env", "-C", TOP, os.path.join(TESTS, "platforms", "cross.sh"), "armhf")
-    return {"compilers": [Job("clang", clang, limit=COMPUTING_LIMIT_S, computes=True),
-                          Job("cross", cross, limit=COMPUTING_LIMIT_S, computes=True)]}
-
-
-def cost(job: Job) -> float:
-    """The seconds that it adds to a run."""
-    return job.prepare_seconds + job.seconds / (1 if job.alone else PLANNED_SLOTS)
-
-
-def divide(jobs: list[Job], share_s: float = SHARE_S) -> list[list[Job]]:
-    """Shares of about equal cost. They depend on nothing but the names and declared durations."""
-    shares: list[list[Job]] = [[] for _ in range(math.ceil(sum(map(cost, jobs)) / share_s))]
-    for job in sorted(jobs, key=lambda job: (-cost(job), job.name)):
-        min(shares, key=lambda share: sum(map(cost, share))).append(job)
-    return shares
-
-
-def git(*arguments: str, folder: str = TOP) -> str:
-    return subprocess.run(["git", "-C", folder, *arguments], capture_output=True, text=True, check=False).stdout.strip()
-
-
-def read_commit() -> tuple[int, int]:
-    """A number that grows by one with each commit, and a seed. A shallow clone cannot count, and uses the seed."""
-    seed = int(git("rev-parse", "--verify", "--quiet", "HEAD")[:7] or "1", 16)
-    is_whole = git("rev-parse", "--is-shallow-repository") == "false"
-    return int(git("rev-list", "--count", "HEAD") or seed) if is_whole else seed, seed
-
-
-def read_changes(since: str | None, folder: str = TOP) -> set[str]:
-    """The files that differ from the commit `since`, by default from the last one that is a day older than HEAD."""
-    if since is None:
-        newest = int(git("log", "-1", "--format=%ct", folder=folder) or RECENT_S)
-        since = git("rev-list", "-1", f"--min-age={newest - RECENT_S}", "HEAD", folder=folder)
-    elif not git("rev-parse", "--verify", "--quiet", f"{since}^{{commit}}", folder=folder):
-        sys.exit(f"--since: '{since}' is no commit of this clone")
-    # Without such a commit, as in a shallow clone, any file may have changed.
-    listing = ("diff", "--name-only", "--no-renames", since) if since else ("ls-files",)
-    return set(git(*listing, folder=folder).splitlines())
-
-
-def find_affected(jobs: list[Job], changes: set[str]) -> Parts:
-    """The tests of each changed subject, and those whose own file has changed."""
-    affected = {name: list(filter(subject.has_test, jobs)) for name, subject in SUBJECTS.items()
-                if any(subject.has_file(path) for path in changes if not path.startswith("tests/"))}
-    edited = [job for job in jobs if f"tests/{job.source}" in changes]
-    return affected | ({"tests": edited} if edited else {})
-
-
-def fit(groups: Iterable[list[Job]], chosen: list[Job], budget_s: float, number: int) -> list[Job]:
-    """Adds tests to `chosen`. If not all fit, each group gets the same time, and `number` rotates its tests."""
-    turns = []
-    for group in filter(None, groups):
-        first, spent = number % len(group), 0.0
-        for job in group[first:] + group[:first]:
-            turns.append((spent, job))
-            spent += cost(job)
-    chosen = list(chosen)
-    for _, job in sorted(turns, key=lambda turn: turn[0]):
-        if job not in chosen and cost(job) <= budget_s:
-            chosen.append(job)
-            budget_s -= cost(job)
-    return chosen
-
-
-def list_share(build: str, since: str | None) -> Parts:
-    number, parts = read_commit()[0], list_parts(build)
-    jobs = [job for group in parts.values() for job in group]
-    shares, affected = divide(jobs), find_affected(jobs, read_changes(since))
-    chosen = fit(affected.values(), shares[number % len(shares)], CHANGED_MAX_S, number)
-    print(f"share {number % len(shares) + 1} of {len(shares)}")
-    for name, group in affected.items():
-        count = sum(job in chosen for job in group)
-        advice = f"; './quickstart test rest{f' {name}' * (name in SUBJECTS)}' runs all" if count < len(group) else ""
-        print(f"changed: {name}, {count} of its {len(group)} tests{advice}")
-    return {part: [job for job in group if job in chosen] for part, group in parts.items()}
+def list_compilers(build: str, objects: list[str] | None = None) -> Parts:
+    """Other compilers warn of other things. With `objects`, they only parse the sources of these."""
+    clang = [os.path.join(TESTS, "platforms", "clang.sh")]
+    cross = ["env", "-C", TOP, os.path.join(TESTS, "platforms", "cross.sh"), "--dir", f"{build}/cross", "armhf", ""]
+    prefix = "changed/" if objects else ""
+    goals = ["programs", "CFLAGS=-fsyntax-only", f"WANTED={' '.join(objects)}"] if objects else []
+    return {"compilers": [Job(prefix + name, as_owner(build, *command, *goals), look_up(TOOLS, prefix + name),
+                              COMPUTING_LIMIT_S, computes=True)
+                          for name, command in (("clang", clang), ("cross", cross))]}

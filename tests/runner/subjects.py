@@ -1,4 +1,4 @@
-"""Which slow tests belong to which files of the product. CI runs them when those files change."""
+"""Which slow tests belong to which files of the product. CI prefers them when those files change."""
 import dataclasses
 import fnmatch
 import os
@@ -30,7 +30,8 @@ SUBJECTS = {
     "consensus": Subject("raft/ consensus/raft/ consensus/store/ consensus/engine consensus/reads consensus/roster "
                          "quorum/leader quorum/linearizable quorum/proposals quorum/quorum quorum/peers/ "
                          "quorum/clock_health",
-                         "lab/quorum lab/bad_disk lab/leading *_with_raft test_contract_raft"),
+                         "lab/quorum lab/bad_disk lab/leading *_with_raft test_contract_raft "
+                         "*/raft_explorer */tests/raft/*"),
     "controllers": Subject("quorum/members/ quorum/mesh/ quorum/observer/ sys/pki/ sys/tls/ ctl/cluster/ "
                            "machine/registry", "lab/certificates lab/observers lab/recipes"),
     "cutover": Subject("*cutover actions/node/neighbours actions/node/addresses", "lab/cutover"),
@@ -38,7 +39,7 @@ SUBJECTS = {
                          "actor/agent_roles actions/scripts/agent",
                          "real_database_* postgres_unit lab/replicated lab/postgres_* bench-databases"),
     "discovery": Subject("*discover status/fleet/", "lab/discovery lab/churn sources_* members_in_* deployments_*"),
-    "disks": Subject("paxos/ consensus/external/disk/", "*_with_disk test_contract_disk_*"),
+    "disks": Subject("paxos/ consensus/external/disk/", "*_with_disk test_contract_disk_* */paxos_*"),
     "engines": Subject("consensus/external/",
                        "*_with_etcd *_with_zookeeper test_contract_etcd test_contract_zookeeper test_contract_memory"),
     "errors": Subject("core/verdicts/window core/verdicts/partial core/verdicts/opinion", "week_of_random_errors"),
@@ -49,7 +50,7 @@ SUBJECTS = {
                       "quorum/fast_timing quorum/orderly_stop sys/ssh/",
                       "lab/monitored "
                       "lab/fast_profile lab/holder lab/many_addresses lab/nodes lab/outages lab/promises lab/stopping "
-                      "lab/translated"),
+                      "lab/translated */lease_explorer */promise_explorer"),
     "limits": Subject("doc/limits *limits.h config/syntax/ config/schema/ status/series/ sys/results discovery/targets",
                       "limits/*"),
     "logins": Subject("actor/*login machine/login_ status/view/login_ ctl/drill/drill_logins sys/ssh/",
@@ -70,7 +71,8 @@ SUBJECTS = {
     "recovery": Subject("core/ actor/ diagnosis/ supervisor/ sys/process/ sys/loop/ ctl/drill/ *roll[._] "
                         "actions/scripts/order",
                         "lab/probes "
-                        "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/*"),
+                        "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/* "
+                        "*/explorer */tests/sim/*"),
     "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
     "roles": Subject("actions/node/ actions/scripts/role actions/scripts/order *role_lease actor/commands",
                      "warden agent_systemd lab/role_lease"),
@@ -79,5 +81,5 @@ SUBJECTS = {
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites quorum/leader_handover", "lab/sites"),
     "views": Subject("status/ machine/notifications machine/label_downtimes machine/timeline",
-                     "lab/told teams actions_in_a_browser all_controllers_count_*"),
+                     "lab/told teams actions_in_a_browser all_controllers_count_* */problems"),
 }

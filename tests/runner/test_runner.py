@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""Which failures are tried again, how they are counted, and how the rest is divided. Run from the build directory."""
+"""Which failures are tried again, how they are counted, and what CI chooses. Run from the build directory."""
 import contextlib
 import functools
 import glob
 import io
 import os
+import re
 import subprocess
 import sys
 import tempfile
+import time
 import types
 import unittest
 import unittest.mock
@@ -19,7 +21,7 @@ os.environ.pop("MAKEFLAGS", None)  # it may hold the TESTS of the make that runs
 import lab  # noqa: E402
 import run  # noqa: E402
 from outcome import EXIT_LATE, EXIT_SKIP, Failed, Late  # noqa: E402
-from runner import logs, quick, rest  # noqa: E402
+from runner import changes, logs, quick, rest, share  # noqa: E402
 from runner.choice import choose  # noqa: E402
 from runner.jobs import TOP, Job  # noqa: E402
 from runner.results import Result, Results, Status, Total, conclude  # noqa: E402
@@ -91,6 +93,35 @@ class Jobs(Case):
         self.assert_total(results, passed="a b c")
         self.assertEqual([result.seconds > 0 for result in results.added], [True] * 4)
 
+    def test_one_build_makes_the_targets_of_all_its_jobs(self):
+        build = ["sh", "-c", f'echo "$*" >>{self.folder}/built', "sh", "common"]
+        run_jobs([Job(name, ["true"], prepare=build, targets=[name, "both"]) for name in "ab"], 1, Results())
+        with open(f"{self.folder}/built", encoding="utf-8") as file:
+            self.assertEqual(file.read(), "common a both b\n")
+
+    def test_a_job_that_would_end_too_late_does_not_start(self):
+        now, results = [0], Results()
+
+        def attempt(job):
+            now[0] += 70
+            return Result(job.name, Status.PASSED)
+        jobs = [Job("long", seconds=101), Job("overruns", seconds=50), Job("next", seconds=40), Job("short", seconds=9),
+                Job("alone", seconds=1, alone=True, prepare=["false"])]
+        with unittest.mock.patch.object(time, "time", lambda: now[0]):
+            run_jobs(jobs, 1, results, attempt, until=100)
+        self.assert_total(results, passed="overruns short")
+
+    def test_jobs_that_compute_have_a_low_priority_only_during_others(self):
+        priorities = {}
+
+        def attempt(job):
+            priorities[job.name] = job.nice
+            return Result(job.name, Status.PASSED)
+        after_real = ["sh", "-c", f"until grep -qs real {self.folder}/results; do sleep 0.01; done"]
+        run_jobs([Job("real", seconds=1), Job("during", computes=True),
+                  Job("after", computes=True, prepare=after_real)], 1, Results(f"{self.folder}/results"), attempt)
+        self.assertEqual(priorities, {"real": 0, "during": 19, "after": 0})
+
     def test_jobs_that_compute_take_no_slot_of_the_others(self):
         os.mkfifo(pipe := f"{self.folder}/pipe")
         results = Results()
@@ -127,28 +158,67 @@ class Logs(Case):
         self.assert_total(results, passed="other", failed="stale")
 
 
-class Quick(Case):
-    def test_lint_and_fast_tests_come_first_and_no_test_is_left_out(self):
-        os.mkdir(f"{self.folder}/asan")
-        shipped = f"fast sim a.bug large unit script tests/browser/pages.sh {quick.COUNTED_TESTS[0]}"
-        for name, tests in (("Makefile", shipped), ("asan/Makefile", "fast sim large unit")):
-            self.write(name, f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast "
-                             "VIRTUAL_TESTS 'sim a.bug' SHIPPED_TESTS large TEST_VARIABLES ''\n")
-        first, second = quick.list_stages(self.folder)
-        self.assertEqual(list(first), ["lint", "fast"])
-        third, fourth = quick.list_deep_stages(self.folder)
-        self.assertTrue(all(all(stage.values()) for stage in (first, second, third, fourth)))
+class Scopes(Case):
+    def setUp(self):
+        super().setUp()
+        self.build = f"{self.folder}/b"
+        os.makedirs(f"{self.build}/asan")
+        shipped = f"fast sim generated a.bug large unit script tests/browser/pages.sh {quick.COUNTED_TESTS[0]}"
+        for name, tests, virtual in (("b", shipped, "sim generated a.bug"), ("b/asan", "fast sim large unit", "sim")):
+            self.write(f"{name}/Makefile", f"list-tests:\n\t@printf '%s = %s\\n' TESTS '{tests}' FAST_TESTS fast "
+                       f"VIRTUAL_TESTS '{virtual}' SHIPPED_TESTS large TEST_VARIABLES '' unit_SOURCES tests/u.c "
+                       "ALL_OBJECTS 'checks/lib_a-kinds.o checks/other.o'\n")
+
+    def list_names(self, *arguments):
+        text = subprocess.check_output([sys.executable, f"{TESTS}/runner", "--build", self.build, "--list", *arguments])
+        return [line.split()[1] for line in text.decode().splitlines()]
+
+    def test_quick_has_the_fast_tests_and_failovers(self):
+        self.assertEqual(self.list_names(), [f"b/{name}" for name in ("fast", *quick.FAILOVERS)])
+
+    def test_all_has_every_test_and_ci_can_choose_each(self):
+        names = set(self.list_names("all"))
         parts = subprocess.check_output([f"{TESTS}/lint/lint.sh", "--list"], text=True).split()
-        self.assertEqual([job.name for job in first["lint"] + third["lint"]], [f"lint/{part}" for part in parts])
-        names = [job.name.removeprefix(f"{os.path.basename(self.folder)}/")
-                 for job in first["fast"] + second["programs"] + third["fast"] + fourth["programs"] + fourth["virtual"]]
-        self.assertEqual(names, ["fast", "large", "script", "asan/fast", "tests/browser/pages.sh", "asan/large",
-                                 "asan/unit", "brief/sim"])
-        (full,), (planted,), (sanitized,) = rest.list_searches(self.folder).values()
-        self.assertEqual([full.name, sanitized.name], [f"{os.path.basename(self.folder)}/sim", "asan/sim"])
-        self.assertEqual(set(fourth["virtual"][0].command) - set(full.command), set(quick.BRIEF))
-        counted = rest.list_speed(self.folder)["speed"][0]
-        self.assertEqual([job.name.partition("/")[2] for job in (planted, counted)], ["a.bug", quick.COUNTED_TESTS[0]])
+        expected = [*(f"b/{test}" for test in quick.Makefile(self.build).lists["TESTS"] if test != "unit"),
+                    *(f"asan/{test}" for test in ("fast", "sim", "large", "unit")), "brief/sim", "clang", "cross",
+                    *(f"lint/{part}" for part in parts), *(scenario.name for scenario in run.SCENARIOS)]
+        self.assertEqual(set(expected) - names, set())
+        plan = share.Share(self.build, self.build, set())
+        chosen = share.flatten(plan.required) + plan.order(plan.candidates, 1)
+        self.assertEqual(names - {job.name for job in chosen}, {f"b/{name}" for name in quick.FAILOVERS})
+
+    def test_only_brief_searches_are_shortened(self):
+        brief, full = (quick.Makefile(self.build).search_jobs(is_brief)[0] for is_brief in (True, False))
+        self.assertEqual(set(brief.command) - set(full.command), set(quick.BRIEF))
+
+    def test_ci_always_analyses_changes_and_runs_generated_installations(self):
+        plan = share.Share(self.build, self.build, {"checks/kinds.c", "tests/u.c"})
+        required = {job.name: job.command for job in share.flatten(plan.required)}
+        self.assertLessEqual({"b/generated", "system_test", "syntax_of_tests", "lint/shell", "lint/python",
+                              "lint/javascript"}, set(required))
+        for name in ("changed/tidy", "changed/cppcheck"):
+            self.assertEqual(required[name][-2:], ["--", "checks/kinds.c"])
+        for name in ("changed/clang", "changed/cross"):
+            self.assertEqual(required[name][-1], "WANTED=checks/lib_a-kinds.o")
+        self.assertIn("asan/unit", [job.name for job in plan.order(plan.candidates, 1)[:5]])
+
+    def test_every_planted_bug_has_its_files(self):
+        with open(f"{TESTS}/planted/bugs.txt", encoding="utf-8") as file:
+            count = sum(line[0].islower() for line in file)
+        files = quick.read_planted_files()
+        self.assertEqual(len(files), count)
+        self.assertIn("orchestrator/core/recovery/move.c", files["planted/explorer/grant.bug"])
+
+    def test_benchmarks_and_packages_refuse_a_build_without_optimization(self):
+        def accepts(flags, *arguments):
+            command = ["make", "-s", f"CFLAGS={flags}", "EPHOR_CFLAGS=", *arguments]
+            return subprocess.run(command, capture_output=True, check=False).returncode == 0
+        flags = ("-g -O2", "-O0 -O3", "", "-O0", "-O2 -O0", "-O2 -fsanitize=address")
+        self.assertEqual([each for each in flags if accepts(each, "require-optimized")], ["-g -O2", "-O0 -O3"])
+        rules = subprocess.check_output(["env", "-u", "BENCH_BRIEF", "make", "-pn", "require-optimized"], text=True)
+        guarded = dict(re.findall(r"^(bench[\w-]*):(.*)", rules, re.M))
+        self.assertIn("bench-crowd", guarded)
+        self.assertEqual([name for name, needed in guarded.items() if "require-optimized" not in needed], [])
 
     def test_every_file_of_tests_is_declared(self):
         declared = subprocess.run(["cat", "Makefile", f"{TESTS}/runner/rest.py"], capture_output=True, text=True,
@@ -207,13 +277,9 @@ class Rest(Case):
         cls.parts = rest.list_parts(os.getcwd())
         cls.jobs = sum(cls.parts.values(), [])
 
-    def test_shares_have_each_test_once_and_fit(self):
+    def test_no_part_is_empty_and_no_name_repeats(self):
         self.assertTrue(all(self.parts.values()))
-        jobs = self.jobs
-        shares = rest.divide(jobs)
-        self.assertEqual(shares, rest.divide(jobs[::-1]))
-        self.assertEqual(sorted(job.name for share in shares for job in share), sorted({job.name for job in jobs}))
-        self.assertLess(max(sum(map(rest.cost, share)) for share in shares), rest.SHARE_S * 1.05)
+        self.assertEqual(len(self.jobs), len({job.name for job in self.jobs}))
 
     def test_what_has_passed_is_not_resumed(self):
         results = Results()
@@ -232,36 +298,73 @@ class Rest(Case):
         self.assertEqual([job.name for job in self.jobs if not any(s.has_test(job) for s in SUBJECTS.values())], [])
         paths = [path for folder in os.listdir(TOP) if not folder.startswith((".", "build", "_", "tests"))
                  for path in (folder, *glob.glob(f"{folder}/**", root_dir=TOP, recursive=True))]
+        jobs = [*quick.Makefile(os.getcwd()).search_jobs(), *self.jobs]
         for subject in SUBJECTS.values():
             self.assertEqual([p for p in subject.files.split() if not any(map(Subject(p, "").has_file, paths))], [])
-            self.assertEqual([p for p in subject.tests.split() if not any(map(Subject("", p).has_test, self.jobs))], [])
+            self.assertEqual([p for p in subject.tests.split() if not any(map(Subject("", p).has_test, jobs))], [])
 
     def test_a_change_brings_the_slow_tests_of_its_subject(self):
         def chosen(path):
-            groups = rest.find_affected(self.jobs, {path}).values()
-            return [job.name for job in rest.fit(groups, [], rest.CHANGED_MAX_S, 7)]
-        self.assertIn("logins_in_a_browser", chosen("orchestrator/sys/id_token.c"))
-        self.assertIn("a_stopped_controller_or_a_pause_switches_nothing_off",
-                      chosen("orchestrator/quorum/pair/pair_fence.c"))
-        self.assertIn("a_drill_stays_in_its_site", chosen("orchestrator/core/rules/sites.c"))
-        self.assertEqual(chosen("tests/lab/pair_ipv6.py"), ["an_ipv6_gateway_breaks_the_tie"])
-        self.assertEqual(chosen("README.md"), [])
+            with unittest.mock.patch.dict(share.WEIGHTS, rest=1e-9):
+                order = share.order_by_changes({"rest": self.jobs}, {path}, 7)
+            return [job.name for job in order[:60]]
+        for path, name in (("orchestrator/sys/id_token.c", "logins_in_a_browser"),
+                           ("orchestrator/core/rules/sites.c", "a_drill_stays_in_its_site"),
+                           ("orchestrator/quorum/pair/pair_fence.c",
+                            "a_stopped_controller_or_a_pause_switches_nothing_off")):
+            self.assertIn(name, chosen(path))
+        self.assertEqual(chosen("tests/lab/pair_ipv6.py")[0], "an_ipv6_gateway_breaks_the_tie")
+        self.assertEqual(chosen("README.md"), [job.name for job in share.rotate(self.jobs, 7)[:60]])
 
-    def test_subjects_that_do_not_fit_share_the_time_and_rotate(self):
-        share, large, small = ([Job(name, seconds=1, alone=True) for name in names] for names in ("x", "abcde", "xyz"))
-        self.assertEqual(["".join(sorted(job.name for job in rest.fit([large, small], share, 5, number)))
-                          for number in (0, 2)], ["abcxyz", "cdexyz"])
+    def test_queues_divide_the_time_by_weight(self):
+        long, short = [Job(f"long{n}", seconds=40) for n in range(50)], [Job(f"short{n}") for n in range(200)]
+        first = share.interleave([(3, long), (1, short)], 1)[:70]
+        self.assertAlmostEqual(sum(job.seconds for job in first if job in long), 1200, delta=80)
+
+    def test_every_test_has_its_turn_although_all_subjects_change(self):
+        jobs = self.jobs[::16]
+        paths = {subject.files.split()[0] for subject in SUBJECTS.values()}
+        waiting = {job.name for job in jobs}
+        for number in range(0, 1000, 10):
+            order = share.order_by_changes({"rest": jobs}, paths, number)
+            waiting -= {job.name for job in next(share.plan_rounds(order, lambda: 200))}
+        self.assertEqual(waiting, set())
+
+    def test_rounds_fit_and_use_the_time_that_is_left(self):
+        jobs = [Job(name, seconds=10, alone=True, prepare=["make"], prepare_seconds=15) for name in "abcdef"]
+        rounds = share.plan_rounds([Job("long", seconds=41), *jobs], iter([40, 30, 5]).__next__)
+        self.assertEqual(["".join(job.name for job in each) for each in rounds], ["ab", "cde"])
+
+    def test_omissions_are_counted(self):
+        site, other = Job("drained", source="lab/sites.py"), Job("other")
+        text = share.describe_omissions({"lab": [site, other]}, {"lab": [site]}, {"orchestrator/x_sites.c"}, "FILE")
+        for expected in ("1 of 2 tests, which FILE names", "lab 1 of 2", "sites: 1 of 1"):
+            self.assertIn(expected, text)
+
+    def test_a_header_counts_for_its_nearest_includers(self):
+        for folder in "ab":
+            os.mkdir(f"{self.folder}/{folder}")
+        far = {f"a/{n}.c": "b/many.h" for n in range(9)}
+        for name, included in {"b/inner.h": "", "b/outer.h": "b/inner.h", "b/user.c": "outer.h", "b/many.h": "",
+                               "b/many.c": "b/many.h", **far}.items():
+            self.write(name, f'#include "{included}"\n')
+        self.assertEqual(changes.find_c_files({"b/inner.h", "a/8.c", "a/gone.c"}, self.folder), ["a/8.c", "b/user.c"])
+        self.assertEqual(changes.find_c_files({"b/many.h"}, self.folder), [*list(far)[:4], "b/many.c"])
 
     def test_the_last_day_of_commits_is_recent(self):
-        git = functools.partial(rest.git, "-c", "user.name=t", "-c", "user.email=t@localhost", folder=self.folder)
+        git = functools.partial(changes.git, "-c", "user.name=t", "-c", "user.email=t@localhost", folder=self.folder)
         git("init")
         for name, hours in (("old", 0), ("recent", 10), ("newest", 30)):
             git("add", self.write(name, name))
             with unittest.mock.patch.dict(os.environ, GIT_COMMITTER_DATE=f"{1700000000 + hours * 3600} +0000"):
                 git("commit", "--no-gpg-sign", "-m", name)
-        self.assertEqual(rest.read_changes(None, self.folder), {"recent", "newest"})
-        self.assertEqual(rest.read_changes("HEAD^", self.folder), {"newest"})
-        self.assertRaises(SystemExit, rest.read_changes, "mistyped", self.folder)
+        self.assertEqual(changes.read_changes(None, self.folder), {"recent", "newest"})
+        self.assertEqual(changes.read_changes("HEAD^", self.folder), {"newest"})
+        self.assertRaises(SystemExit, changes.read_changes, "mistyped", self.folder)
+        self.write("new", "")
+        self.assertEqual(changes.read_changes("HEAD", self.folder), {"new"})
+        git("clone", "--depth=1", f"file://{self.folder}", "shallow")
+        self.assertEqual(changes.read_changes(None, f"{self.folder}/shallow"), {"old", "recent", "newest"})
 
 
 if __name__ == "__main__":

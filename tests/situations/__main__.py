@@ -20,7 +20,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:1] = [str(HERE.parent / folder) for folder in ("lab", "bench", "")]
 import needs  # noqa: E402
 from outcome import EXIT_LATE, on_uncaught  # noqa: E402
-from result import exit_late, exit_skipped, result_add  # noqa: E402
+from result import exit_late, exit_skipped, optimized_build, result_add  # noqa: E402
 from situations.contenders import CONTENDERS  # noqa: E402
 from situations.scores import Message, Request, Score, compute_score, judge_tool  # noqa: E402
 from situations.situation import Situation  # noqa: E402
@@ -154,7 +154,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("patterns", nargs="*", metavar="ROW", help="a situation, a group, or a pattern like 'stall*'")
     parser.add_argument("--tools", nargs="*", choices=CONTENDERS, help="by default all that a row has")
     parser.add_argument("--jobs", type=int, default=9 * PROCESSORS, help="labs side by side (9 for each processor)")
-    parser.add_argument("--build", default="build", help="the build folder")
+    parser.add_argument("--build", type=optimized_build, default="build-optimized", help="the build folder")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
     args.build = os.path.abspath(args.build)

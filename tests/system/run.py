@@ -221,6 +221,7 @@ def parse(words):
                         help="test these instead of building packages of this checkout")
     parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",
                         help="install these earlier packages first, and upgrade from them")
+    parser.add_argument("--prepare", action="store_true", help="only make the packages and the image")
     parser.add_argument("--hold", action="store_true", help="leave the machines running after a failure")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
     parser.add_argument("--cgroup", help=argparse.SUPPRESS)
@@ -239,6 +240,8 @@ def main():
         print(f"skipped: {reason}")
         return EXIT_SKIP
     prepare(args)
+    if args.prepare:
+        return 0
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         results = list(pool.map(lambda seed: run_seed(seed, args), range(args.first, args.first + args.seeds)))
     passed = sum(results)

@@ -56,7 +56,7 @@ static inline void database_make_folder(struct database *t, const char *user)
     setenv("TMPDIR", t->folder, 1); /* where a MariaDB that starts removes what others have there */
     snprintf(t->log_path, sizeof(t->log_path), "%s/log", template);
     if (getuid() == 0) {
-        ck_assert_msg(owner != NULL, "no user %s: ./quickstart test installs the server", user);
+        ck_assert_msg(owner != NULL, "no user %s: ./quickstart test deep installs it", user);
         ck_assert_int_eq(chown(template, owner->pw_uid, owner->pw_gid), 0);
     }
 }

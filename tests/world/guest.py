@@ -37,7 +37,7 @@ ALL: dict[str, Software] = {}
 
 def software(name: str, *packages: str, unpacked: Sequence[str] = (), releases: Sequence[str] = tuple(RELEASES),
              tier: str = "release") -> Callable[[Callable[[Guest], None]], Callable[[Guest], None]]:
-    """Marks the function that tests it; its name is what people choose it by. "./quickstart test" runs the tier
+    """Marks the function that tests it; its name is what people choose it by. The deep tests have the tier
     "quick": servers that checks meet here in states which no other test has. "make check-world" runs all tiers."""
     def add(test: Callable[[Guest], None]) -> Callable[[Guest], None]:
         ALL[test.__name__] = Software(name, packages, unpacked, releases, tier, test)
