@@ -51,7 +51,7 @@
     X(UNEXTENDED, "unextended", "NEVER-WORSE",                                                     \
       "Without promises between the nodes, even a healthy holder loses its address if no leader "  \
       "reaches it in time, as during a slow change of the leader.")                                \
-    X(CUT_OFF, "cut-off", "NEVER-WORSE, TRUTHFUL",                                                 \
+    X(CUT_OFF, "cut-off", "NEVER-WORSE",                                                           \
       "A node that the controllers cannot reach counts as failed, even if clients still reach "    \
       "it.")                                                                                       \
     X(FUTILE_ATTEMPT, "futile-attempt", "NEVER-WORSE",                                             \

@@ -229,8 +229,7 @@ static const Ephor__Roll *run_whole_roll(struct drill *d, uint32_t parallel, int
     whole_roll_start(whole_leader(d->whole), parallel, settle_ms);
     for (int seconds = 0; seconds < ROLL_S && goes_on(d); seconds++) {
         watch(d, 1);
-        if (d->whole->profile.upgrade != UPGRADE_STALLS)
-            expect_no_harm(d, "the roll");
+        expect_no_harm(d, "the roll");
         const Ephor__Roll *roll = current_roll(d);
         if (roll == NULL || !ROLL_IS(roll, RUNNING))
             return roll;

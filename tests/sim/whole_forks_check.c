@@ -121,11 +121,11 @@ void whole_forks_check_promoted(const struct whole_node *node)
         struct whole_write *write = &whole->database->writes[i];
         if (!lacks(node, i))
             continue;
-        bool is_foreign = (write->takeovers & ~takeovers_for(node)) != 0;
+        /* Across a split link, the other history's writes are those after the last reading. */
+        bool is_foreign = (write->takeovers & ~takeovers_for(node)) != 0 && !forks->was_split;
         bool is_asynchronous = whole->profile.synchronous == 0;
         if (whole_excuse(whole, EXCEPTION_ASYNCHRONOUS, is_asynchronous && !is_foreign) ||
-            whole_excuse(whole, EXCEPTION_ACCEPTED_LOSS, forks->has_chosen) ||
-            whole_excuse(whole, EXCEPTION_PAIR_PRIMARIES, is_asynchronous && forks->was_split))
+            whole_excuse(whole, EXCEPTION_ACCEPTED_LOSS, forks->has_chosen))
             write->is_given_up = true;
         else if (whole_excuse(whole, EXCEPTION_TWO_COPIES,
                               forks->accepts_loss[node->index] || write->is_contested))

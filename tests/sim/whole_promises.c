@@ -78,7 +78,7 @@ static int64_t expect_move(const struct whole_node *from)
 
 /* ---- drills */
 
-static void watch(const struct whole_node *holder, int64_t for_ms, bool may_be_critical)
+static void expect_no_harm(const struct whole_node *holder, int64_t for_ms)
 {
     struct whole *whole = holder->whole;
     int64_t began_us = whole->world->now_us;
@@ -91,15 +91,9 @@ static void watch(const struct whole_node *holder, int64_t for_ms, bool may_be_c
                 sim_broken(whole->world, "NO-HARM", "%s has lost v%d", holder->name, v + 1);
         if (core != NULL && core_service(core, 0)->phase != PHASE_STEADY)
             sim_broken(whole->world, "NO-HARM", "s1 is moved although it works");
-        if (core != NULL && core_service(core, 0)->verdict == STATE_CRITICAL &&
-            !whole_excuse(whole, EXCEPTION_CUT_OFF, may_be_critical))
+        if (core != NULL && core_service(core, 0)->verdict == STATE_CRITICAL)
             sim_broken(whole->world, "TRUTHFUL", "s1 is critical although it works");
     }
-}
-
-static void expect_no_harm(const struct whole_node *holder, int64_t for_ms)
-{
-    watch(holder, for_ms, false);
 }
 
 /* The second address may have a shorter lease, which a late line outlives first. */
@@ -148,7 +142,7 @@ static void lose_ssh(struct whole_node *holder, bool is_everywhere)
                                     : between(whole, is_everywhere ? NOTICED_MS : 0, 15000));
     if (is_early || chance(whole, 50))
         hand_over(whole);
-    watch(holder, NOTICED_MS, is_early);
+    expect_no_harm(holder, NOTICED_MS);
     expect_no_harm(holder, between(whole, 100, 15000));
     for (int64_t first = between(whole, 0, 2), i = 0; i < whole->profile.nodes; i++) {
         whole->nodes[(first + i) % whole->profile.nodes].is_ssh_cut = false;
