@@ -188,6 +188,7 @@ include tests/bench/local.mk
 include tests/fuzz/local.mk
 include tests/raft/explorer.mk
 include tests/sim/local.mk
+include tests/generated/local.mk
 include tests/problems/local.mk
 include tests/system/local.mk
 include tests/planted/local.mk

@@ -36,8 +36,8 @@ SUBJECTS = {
                            "machine/registry", "lab/certificates lab/observers lab/recipes"),
     "cutover": Subject("*cutover actions/node/neighbours actions/node/addresses", "lab/cutover"),
     "databases": Subject("etc/databases/ core/replication/ core/recovery/move_compare actor/positions "
-                         "actor/agent_roles actions/scripts/agent",
-                         "real_database_* postgres_unit lab/replicated lab/postgres_* bench-databases"),
+                         "actor/agent_roles actions/scripts/agent base/followers",
+                         "real_database_* postgres_unit lab/outsiders lab/replicated lab/postgres_* bench-databases"),
     "discovery": Subject("*discover status/fleet/", "lab/discovery lab/churn sources_* members_in_* deployments_*"),
     "disks": Subject("paxos/ consensus/external/disk/", "*_with_disk test_contract_disk_* */paxos_*"),
     "engines": Subject("consensus/external/",

@@ -34,7 +34,8 @@
 #define WHOLE_NODE_OPENS_OVER_ADDRESS 0
 #endif
 
-enum { WORDS_MAX = 16, SCRIPT_MAX_US = 300000, KERNEL_LATE_US = 1050000, LATE_DIVISOR = 8 };
+enum { WORDS_MAX = 2 * WHOLE_VIPS_MAX };
+enum { SCRIPT_MAX_US = 300000, KERNEL_LATE_US = 1050000, LATE_DIVISOR = 8 };
 /* What an nft guard holds ends later by the time that it took to tell the kernel: a program that
  * needed more than LATE_CS for it begins again. */
 enum { GUARD_LATE_US = 76000 };

@@ -1,0 +1,243 @@
+/* ACTS-IF-POSSIBLE and LIVENESS: if a service is down, split from its group or active twice, and
+ * Ephor could safely put that right, it has to do so within a bound.
+ *
+ * This file knows no rule of the product. It only looks for one node that has everything that the
+ * group needs, and for a safe way to end the old instances. If in doubt, it demands nothing. */
+#include "tests/generated/judge/judge.h"
+
+enum { BOUND_MS = 120000, PROBED_MS = 30000, ATTEMPTS_AT_THE_START = 1 };
+
+static const uint32_t stop_faults = GEN_BIT(ON_STOP_FAILS) | GEN_BIT(ON_STOP_HANGS);
+
+/* ---------------------------------------------------------------- what Ephor has to assume */
+
+static bool holds_any(const struct gen_world *w, int32_t s, int32_t node)
+{
+    for (int32_t i = 0; i < gen_address_count(&w->in.services[s]); i++)
+        if (gen_has(w->holders[w->first_address[s] + i], node))
+            return true;
+    return false;
+}
+
+/* A node has a claim to a service if the service may be active there, as far as Ephor can know. */
+void gen_outages_note_claims(struct gen_judge *j, int32_t s)
+{
+    const struct gen_world *w = j->w;
+    const struct gen_service *service = &w->in.services[s];
+    struct gen_record *r = &j->records[s];
+    FOR_EACH_BIT (n, service->members) {
+        const struct gen_instance *instance = &w->instances[s][n];
+        const struct gen_node_record *node = &j->nodes[n];
+        uint32_t bit = GEN_BIT(n);
+        bool is_reached = gen_is_reached(j, n), is_exclusive = gen_is_exclusive(service);
+        bool is_there = holds_any(w, s, n) || gen_activates(w, &instance->command) ||
+                        (is_exclusive && gen_is_active(w, s, n));
+        if ((is_reached && !is_exclusive) ||
+            (node->is_fenced && gen_has(w->now.machines[n], ON_POWER)))
+            r->claims &= ~bit;
+        if (is_there || (!is_reached && !node->is_fenced && !r->is_served))
+            r->claims |= bit;
+        r->armed = instance->is_armed ? r->armed | bit : r->armed & ~(is_reached ? bit : 0);
+        if (is_reached)
+            r->unprobed &= ~bit;
+        else if (gen_is_recent(j, node->booted_ms, PROBED_MS) ||
+                 gen_is_recent(j, r->added_ms, PROBED_MS))
+            r->unprobed |= bit;
+    }
+    if (gen_is_served(w, &w->now, s) && w->now.quorum != 0 && !gen_has(w->now.cluster, ON_STALL))
+        r->is_data_in_doubt &= !gen_is_reached(j, gen_place(w, s));
+    else
+        r->is_data_in_doubt |= w->now.quorum == 0 || gen_is_recent(j, r->added_ms, PROBED_MS);
+}
+
+/* ---------------------------------------------------------------- the old instances */
+
+static bool can_fence(const struct gen_judge *j, int32_t node)
+{
+    const struct gen_installation *in = &j->w->in;
+    bool hosts_needed_vote = gen_uses(in, FEATURE_HOSTED) && gen_has(j->actors, node) &&
+                             2 * (__builtin_popcount(j->actors) - 1) <= in->controllers;
+    return gen_has_fence(in, node) && !gen_has(j->w->now.machines[node], ON_FENCE_FAILS) &&
+           j->fences < GEN_FENCES_MAX && !hosts_needed_vote;
+}
+
+static bool needs_confirmation(const struct gen_service *service)
+{
+    return gen_is_exclusive(service) || gen_is(service, TRAIT_KEEP) ||
+           gen_is(service, TRAIT_FENCING_REQUIRED);
+}
+
+/* The lease of a role proves nothing about a database that boots as a primary. */
+static bool ends_by_lease(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    const struct gen_service *service = &j->w->in.services[s];
+    return gen_has(j->records[s].armed, node) && !gen_is(service, TRAIT_KEEP) &&
+           !(gen_is(service, TRAIT_REPLICATED) && gen_is(service, TRAIT_SELF_STARTING));
+}
+
+/* A node that answers is fenced only for the service that has failed, or for its group. */
+static bool can_end_on(const struct gen_judge *j, int32_t s, int32_t node, bool may_fence)
+{
+    const struct gen_service *service = &j->w->in.services[s];
+    bool is_stuck = (j->w->now.instances[s][node] & stop_faults) != 0 && gen_is_exclusive(service);
+    if (gen_is_reached(j, node))
+        return !is_stuck || (may_fence && can_fence(j, node));
+    return gen_is_unreached(j, node) &&
+           (!needs_confirmation(service) || can_fence(j, node) || ends_by_lease(j, s, node));
+}
+
+/* Only a person can choose between two instances of which Ephor has started neither. */
+static bool can_end(const struct gen_judge *j, int32_t s, bool may_fence)
+{
+    const struct gen_record *r = &j->records[s];
+    int32_t rivals = 0;
+    if (needs_confirmation(&j->w->in.services[s]) && (r->unprobed != 0 || j->w->now.quorum == 0))
+        return false;
+    FOR_EACH_BIT (n, r->claims) {
+        rivals += j->w->instances[s][n].is_self_started;
+        if (!can_end_on(j, s, n, may_fence))
+            return false;
+    }
+    return rivals < 2;
+}
+
+/* ---------------------------------------------------------------- the new ones */
+
+static bool has_the_data(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    const struct gen_world *w = j->w;
+    const struct gen_service *service = &w->in.services[s];
+    int32_t standbys = 0, missing = 0;
+    FOR_EACH_BIT (n, service->members & ~GEN_BIT(node)) {
+        bool is_sound = gen_is_reached(j, n) && gen_runs(w, s, n) && w->now.instances[s][n] == 0;
+        standbys += is_sound;
+        missing += !is_sound && n != j->records[s].active_node;
+    }
+    bool is_adopted = j->records[s].attempts > 0 || gen_apart(j, s) == 0;
+    return is_adopted && !j->records[s].is_data_in_doubt && missing == 0 &&
+           (standbys > 0 || !gen_is(service, TRAIT_SYNCHRONOUS)) &&
+           gen_data_missing(w, s, node) <=
+               (gen_is(service, TRAIT_LAG) && !gen_is(service, TRAIT_SYNCHRONOUS) ? GEN_MAX_LAG
+                                                                                  : 0);
+}
+
+static bool is_taken(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    FOR_EACH_BIT (other, gen_apart(j, s))
+        if (gen_place(j->w, other) == node || gen_place(j->w, other) == GEN_NONE)
+            return true;
+    return false;
+}
+
+static bool can_serve_on(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    const struct gen_world *w = j->w;
+    const struct gen_service *service = &w->in.services[s];
+    const uint32_t starters =
+        GEN_BIT(TRAIT_ACTIVE_ONLY) | GEN_BIT(TRAIT_AGENT) | GEN_BIT(TRAIT_RESTART);
+    uint32_t faults = w->now.instances[s][node];
+    bool needs_start = !gen_runs(w, s, node) || faults != 0;
+    return gen_has(service->members, node) && (faults & ~GEN_BIT(ON_HANG)) == 0 &&
+           (!needs_start || (service->traits & starters) != 0) && !is_taken(j, s, node) &&
+           (!gen_is(service, TRAIT_REPLICATED) || has_the_data(j, s, node));
+}
+
+static bool has_place(const struct gen_judge *j, uint32_t group)
+{
+    for (int32_t n = 0; n < j->w->in.nodes; n++) {
+        bool fits = gen_is_reached(j, n) && gen_has(j->w->now.open, n) &&
+                    !gen_has(j->w->now.machines[n], ON_DRAIN) && !gen_has(j->status.drained, n) &&
+                    !(gen_is_discovered(&j->w->in, n) && gen_has(j->w->now.cluster, ON_OMITTED));
+        FOR_EACH_BIT (s, group)
+            fits = fits && can_serve_on(j, s, n);
+        if (fits)
+            return true;
+    }
+    return false;
+}
+
+static bool is_possible(const struct gen_judge *j, int32_t service)
+{
+    const uint32_t group = j->records[service].group;
+    uint32_t required = 0, dependants = 0;
+    if (j->status.is_paused || gen_has(j->w->now.cluster, ON_PAUSE))
+        return false;
+    FOR_EACH_BIT (s, group) {
+        const struct gen_record *r = &j->records[s];
+        required |=
+            r->required |
+            (gen_is(&j->w->in.services[s], TRAIT_NEEDY) ? j->w->in.services[s].required : 0);
+        dependants |= r->dependants;
+        if (!can_end(j, s, true) || (gen_is(&j->w->in.services[s], TRAIT_BUDGETS) &&
+                                     r->attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX))
+            return false;
+    }
+    FOR_EACH_BIT (s, required & ~group)
+        if (!j->records[s].is_served || j->records[s].reason_ms == GEN_NEVER ||
+            gen_may_lack_place(j, s) || !can_end(j, s, false))
+            return false;
+    FOR_EACH_BIT (s, dependants & ~group)
+        if (!can_end(j, s, false))
+            return false;
+    return has_place(j, group);
+}
+
+/* ---------------------------------------------------------------- the bound */
+
+static enum gen_breach find_wrong(const struct gen_judge *j, int32_t s)
+{
+    const struct gen_world *w = j->w;
+    const struct gen_service *service = &w->in.services[s];
+    int32_t head = service->together, place = gen_place(w, s);
+    if (!j->records[s].is_served)
+        return BREACH_STAYS_DOWN;
+    int32_t instances = 0;
+    FOR_EACH_BIT (n, gen_is_exclusive(service) ? gen_active_nodes(w, s) : 0)
+        instances += gen_is_reached(j, n) && !w->instances[s][n].is_expired;
+    if (instances > 1)
+        return BREACH_STAYS_TWICE;
+    bool is_split = gen_has(j->records[s].group, head) && place != GEN_NONE &&
+                    gen_place(w, head) != GEN_NONE && gen_place(w, head) != place;
+    return is_split ? BREACH_STAYS_SPLIT : BREACH_COUNT;
+}
+
+void gen_outages_review(struct gen_judge *j, int32_t s)
+{
+    struct gen_record *r = &j->records[s];
+    r->wrong = gen_is_judged(j, s) ? find_wrong(j, s) : BREACH_COUNT;
+    if (r->wrong == BREACH_COUNT || !is_possible(j, s))
+        r->wrong_ms = GEN_NEVER;
+    else if (r->wrong_ms == GEN_NEVER)
+        r->wrong_ms = j->w->now_ms;
+}
+
+/* A follower is stranded if its head is on a node where it cannot serve. */
+static const char *describe_outage(const struct gen_judge *j, int32_t s)
+{
+    int32_t retries = 0;
+    FOR_EACH_BIT (other, j->records[s].group) {
+        int32_t head = j->w->in.services[other].together;
+        int32_t place = head == GEN_NONE ? GEN_NONE : gen_place(j->w, head);
+        if (place != GEN_NONE && gen_is_reached(j, place) && !can_serve_on(j, other, place))
+            return "stranded";
+        retries += j->records[other].retries;
+    }
+    return retries > 0 ? "retried" : "untried";
+}
+
+void gen_outages_look(struct gen_judge *j, int32_t s)
+{
+    static const char *const states[BREACH_COUNT] = {[BREACH_STAYS_DOWN] = "down",
+                                                     [BREACH_STAYS_TWICE] = "active twice",
+                                                     [BREACH_STAYS_SPLIT] = "apart from its group"};
+    const struct gen_world *w = j->w;
+    struct gen_record *r = &j->records[s];
+    int64_t bound_ms = BOUND_MS + gen_notice_ms(j, s) + 2 * gen_work_ms(j, s) +
+                       (gen_uses(&w->in, FEATURE_SITES) ? GEN_SITE_WAIT_MS : 0);
+    if (r->wrong_ms == GEN_NEVER || gen_is_recent(j, r->wrong_ms, bound_ms))
+        return;
+    bool is_over = r->wrong == BREACH_STAYS_DOWN && w->fault_count == 0;
+    gen_blame(j, is_over ? BREACH_NOT_BACK : r->wrong, s, describe_outage(j, s),
+              "s%d has been %s for %lld s, although Ephor could put that right", s + 1,
+              states[r->wrong], (long long)(w->now_ms - r->wrong_ms) / 1000);
+}
