@@ -196,7 +196,7 @@ static void on_power(struct whole_call *call)
     whole_node_boot(node);
 }
 
-/* Also when whoever told the device is gone by now. */
+/* This also happens if the controller that told the device is gone by now. */
 static void on_switch(struct whole_call *call)
 {
     struct whole_node *node = call->data;
