@@ -35,6 +35,35 @@ recall_order() { # FILE -> $last $result
     # to other orders.
     [ $((e - since)) -lt 500 ] || last=0
 }
+# A command that ran out of time under sudo may go on, and start the service at any moment. The record ends with its
+# processes, so that their numbers cannot mean others.
+# shellcheck disable=SC2154 # of limit.sh
+note_survivors() {
+    remember "order.$key@left.$$" "$limit_left"
+    (
+        limit_known=$limit_left
+        while list_processes; do sleep 1; done
+        rm -f "$dir/order.$key@left.$$"
+    ) </dev/null >/dev/null 2>&1 9>&- &
+}
+has_survivors() { # -> $limit_pids
+    set -- "$dir/order.$key@left."*
+    [ -e "$1" ] || return 1
+    # shellcheck disable=SC2034 # limit.sh reads it.
+    limit_known=$(cat "$@" 2>/dev/null | tr '\n' ' ')
+    list_processes
+}
+# A stop may end them, but it counts only if there were none when it began.
+# shellcheck disable=SC2154 # of limit.sh
+run_order() { # WORD...
+    if [ "$kind" = ends ] && has_survivors; then
+        run_limited "$timeout" "$@"
+        [ $? -ne 124 ] || return 124
+        ! has_survivors ||
+            { say "an earlier command still runs, and $(id -un) may not end it: run 'kill -9$limit_pids' as root"; return 1; }
+    fi
+    run_limited "$timeout" "$@"
+}
 find_memory || { say "refused $why"; exit 1; }
 read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
@@ -157,9 +186,10 @@ mkfifo "$pipe" || { say "refused cannot make $pipe"; exit 1; }
 ) <"$pipe" &
 reader=$!
 umask 022 # a service keeps it, and others have to read its files
-run_limited "$timeout" "$@" </dev/null >"$pipe" 2>&1 9>&-
+run_order "$@" </dev/null >"$pipe" 2>&1 9>&-
 status=$?
 umask 077
+[ -z "$limit_left" ] || note_survivors
 now; remember "order.$key@end" "$uptime"
 n=0
 while kill -0 $reader 2>/dev/null && [ $n -lt 7 ]; do

@@ -25,8 +25,6 @@ dir=/run/ephor
 say() { printf '%s\n' "$*"; }
 command -v allowed_address >/dev/null || allowed_address() { why=''; } # the gate has lists; -> $why not
 command -v allowed_command >/dev/null || allowed_command() { why=''; }
-# shellcheck disable=SC2034 # limit.sh reads it.
-timeout_options='' # Older versions of BusyBox lack -k, and can still hold addresses.
 ip= # not the one that BusyBox' shell has in it
 for p in /usr/sbin/ip /sbin/ip /usr/bin/ip /bin/ip; do [ -n "$ip" ] || [ ! -x $p ] || ip=$p; done
 

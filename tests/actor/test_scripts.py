@@ -1121,9 +1121,11 @@ def is_locked(name):
 
 
 def with_children(name):
-    """The command exits with 0 at SIGTERM. One of its children ignores that signal, and one has its own group."""
+    """The command exits with 0 at SIGTERM. One of its children ignores that signal, one has its own group, and one has its
+    own session, as under su, with an orphan in it."""
     return ["/bin/sh", "-c", f"exec 5>{STATE}/{name}; flock 5; trap 'exit 0' TERM; sleep 600 & "
-            "(trap '' TERM; exec sleep 600) & /usr/bin/timeout 600 sleep 600 & wait"]
+            "(trap '' TERM; exec sleep 600) & /usr/bin/timeout 600 sleep 600 & "
+            "setsid sh -c '(sleep 600 &); sleep 600' & wait"]
 
 
 def test_nothing_of_an_order_outlasts_its_limit(shell):
@@ -1139,6 +1141,27 @@ def test_a_daemon_outlasts_the_limit_of_a_later_order(shell):
         claim(order(shell, 1, 2 * number, "sh", "-c", start) == ["exit 0"], f"{timeout}: the start failed")
         claim(order(shell, 1, 2 * number + 1, "sleep", "600", timeout=1) == ["exit 124"], f"{timeout}: no limit")
         claim(is_locked(number), f"with {timeout}, the daemon has ended")
+
+
+def order_without_signals(shell, number, *argv, timeout=600, kind=""):
+    """The shell cannot signal the processes of the command, as if they ran under sudo."""
+    p = Program(["setpriv", "--bounding-set=-kill", *shell], "order.sh")
+    p.send(f"1 {BOOT} {uptime() + 3000} {number} web {timeout} {len(argv)} 0 c {kind}".rstrip(), *argv)
+    lines = list(iter(p.any_line, None))
+    p.close()
+    return lines
+
+
+def test_a_stop_fails_while_a_start_goes_on(shell):
+    as_other = "setpriv --reuid=64200 --regid=64200 --clear-groups"
+    start = f"exec 5>{STATE}/start; flock 5; {as_other} sleep 600 & echo $! >{STATE}/pid; wait"
+    claim(order_without_signals(shell, 1, "sh", "-c", start, timeout=1) == ["exit 124"], "no limit")
+    claim(is_locked("start"), "the start has ended")
+    lines = order_without_signals(shell, 2, "true", kind="ends")
+    claim(lines[-1] == "exit 1" and "an earlier command still runs" in lines[0], str(lines))
+    stop = f"echo x >>{STATE}/stops; {as_other} kill -9 $(cat {STATE}/pid) 2>/dev/null; flock {STATE}/start true"
+    claim(order_without_signals(shell, 3, "sh", "-c", stop, kind="ends") == ["exit 0"], "the stop has failed")
+    run_there(f"test $(wc -l <{STATE}/stops) = 2")  # The start could have succeeded just behind the first one.
 
 
 def test_a_command_can_be_interrupted(shell):
