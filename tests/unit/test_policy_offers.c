@@ -644,12 +644,13 @@ static Ephor__PolicyOffer read_file(const char *services)
     return offer;
 }
 
-enum occasion { START, RELOAD, OVERWRITE, COMPARISON };
+enum occasion { START, COMPARISON, RELOAD, APPLY, OVERWRITE };
 
 static void offer_file(enum occasion occasion, const char *services)
 {
     Ephor__PolicyOffer offer = read_file(services);
-    offer.asked = occasion == RELOAD || occasion == OVERWRITE;
+    offer.asked = occasion >= RELOAD;
+    offer.sequence = occasion == APPLY ? 41 : 0;
     offer.overwrite = offer.force = occasion == OVERWRITE;
     offer.compares = occasion == COMPARISON;
     answer.text[0] = '\0';
@@ -800,10 +801,36 @@ TEST(test_a_base_that_has_left_the_history)
     char services[256];
     found_cluster(PLAIN);
     for (int i = 1; i <= HISTORY_MAX + 1; i++) {
-        text_format(services, sizeof(services), WEB(N1, "hold_down = \"%dm\";") DB, i);
+        text_format(services, sizeof(services), WEB(N1, "moves_max = 7; hold_down = \"%dm\";") DB,
+                    i);
         apply_elsewhere(services);
     }
     check_reload(EDITED, "would remove services.db");
+    check_reload(WEB(N1, "hold_down = \"17m\";") DB, "would revert services.web.moves_max");
+    offer_file(COMPARISON, services);
+    check_reload(WEB(N1, "hold_down = \"17m\";") DB, NULL);
+}
+
+TEST(test_a_restored_file_is_as_old_as_its_policy)
+{
+    found_cluster(PLAIN);
+    apply_elsewhere(PLAIN DB);
+    offer_file(COMPARISON, PLAIN DB);
+    offer_file(APPLY, PLAIN);
+    answer_survey(OTHER, "other");
+    answer_survey(THIRD, "other");
+    check_refused("would remove services.db", written);
+}
+
+TEST(test_a_file_does_not_remove_what_a_rollback_has_restored, .rows = 2)
+{
+    found_cluster(PLAIN DB);
+    apply_elsewhere(PLAIN);
+    offer_file(COMPARISON, PLAIN);
+    roll_back(0, "");
+    commit();
+    is_alone = _i == 1;
+    check_reload(EDITED, is_alone ? NULL : "would remove services.db");
 }
 
 TEST(test_a_file_may_undo_a_rollback_of_its_own_controller)

@@ -29,8 +29,6 @@ static void note_active(struct quorum *q)
         q->file_base.seen = policy_digest_number(q->machine.policy_digest);
 }
 
-/* An earlier policy becomes the base only when the file changes again. Until then, the file may be
- * the active policy without its last change, which an operator has removed on purpose. */
 void file_base_set_digest(struct quorum *q, const char *digest)
 {
     uint64_t before = number_of_file(q);
@@ -43,6 +41,9 @@ void file_base_set_digest(struct quorum *q, const char *digest)
 int32_t file_base_find(const struct quorum *q)
 {
     const struct file_base *base = &q->file_base;
+    int32_t contained = find_number(&q->machine.history, number_of_file(q));
+    if (contained != NONE)
+        return contained;
     return find_number(&q->machine.history, base->seen != 0 ? base->seen : base->recalled);
 }
 

@@ -19,6 +19,8 @@
 
 #include <string.h>
 
+#define ROLLBACK_PREFIX "back to " /* of its changes in the history */
+
 /* ---------------------------------------------------------------- answers */
 
 static void reply(struct quorum *q, bool is_rollback, uint64_t sequence, bool is_accepted,
@@ -298,15 +300,19 @@ struct offered_file {
 };
 
 /* A change may be undone by the file of the controller on which it was applied, and by a copy of
- * that file. A controller without a base may be a new one that has the name of its predecessor. */
-static bool may_undo(const void *data, const struct past_policy *policy)
+ * that file. A controller without a base may be a new one that has the name of its predecessor.
+ * A rollback comes from no file, so that of its controller may still lack what it has restored. */
+static enum undoable may_undo(const void *data, const struct past_policy *policy)
 {
     const struct offered_file *file = data;
     const struct quorum *q = file->quorum;
-    if (strcmp(controller_of(policy), q->controller_name) == 0 &&
-        (file_base_find(q) != NONE || cluster_is_alone(q)))
-        return true;
-    return file_survey_agrees(q, controller_of(policy), file->digest);
+    bool is_own = strcmp(controller_of(policy), q->controller_name) == 0;
+    if ((is_own && cluster_is_alone(q)) ||
+        file_survey_agrees(q, controller_of(policy), file->digest))
+        return UNDO_ALL;
+    if (!is_own || file_base_find(q) == NONE)
+        return UNDO_NOTHING;
+    return text_starts_with(policy->changes, ROLLBACK_PREFIX) ? UNDO_ALL_BUT_ADDITIONS : UNDO_ALL;
 }
 
 static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *offer,
@@ -506,7 +512,8 @@ void policy_proposals_roll_back(struct quorum *q, const Ephor__PolicyRollback *w
     }
     adopted.policy = policy_sections(&past->shared->bytes).proposed;
     report_changes(q, &adopted.policy, changes);
-    text_format(line, sizeof(line), "back to %llu: %s", (unsigned long long)past->index, changes);
+    text_format(line, sizeof(line), ROLLBACK_PREFIX "%llu: %s", (unsigned long long)past->index,
+                changes);
     adopted.author = wanted->author;
     adopted.digest = (char *)(uintptr_t)past->digest;
     adopted.replaces = wanted->replaces;

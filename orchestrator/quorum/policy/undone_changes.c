@@ -163,24 +163,26 @@ static void on_change_of_earlier(void *data, const struct policy_change *change)
 }
 
 /* Returns true if the file undoes a change of the policy at this position. One whose predecessor is
- * no longer stored may have added any object. */
-static bool compare_step(const struct machine *machine, int32_t position, bool is_protected,
+ * no longer stored may have changed anything, and the very first one has added all objects. */
+static bool compare_step(const struct machine *machine, int32_t position, enum undoable undoable,
                          struct differences *d)
 {
+    bool is_first = position == 0 && machine->history.count < HISTORY_MAX;
     const struct shared_bytes *earlier =
         position == 0 ? NULL : machine->history.policies[position - 1].shared;
     bool undoes = false;
     for (size_t i = 0; i < d->count; i++) {
         d->all[i].is_in_next = d->all[i].is_in_earlier;
-        d->all[i].is_in_earlier = earlier == NULL && d->all[i].is_removal;
+        d->all[i].is_in_earlier = earlier == NULL && (d->all[i].is_removal || !is_first);
     }
     if (earlier != NULL) {
         const ProtobufCBinaryData active = machine_written_policy(machine),
                                   bytes = policy_sections(&earlier->bytes).proposed;
         policy_diff_bytes(&active, &bytes, on_change_of_earlier, d);
     }
-    for (size_t i = 0; i < d->count && is_protected; i++)
-        if (d->all[i].is_in_earlier && (!d->all[i].is_in_next || earlier == NULL))
+    for (size_t i = 0; i < d->count && undoable != UNDO_ALL; i++)
+        if (d->all[i].is_in_earlier && (!d->all[i].is_in_next || earlier == NULL) &&
+            (undoable == UNDO_NOTHING || d->all[i].is_removal))
             undoes = d->all[i].is_undone = true;
     return undoes;
 }
@@ -260,8 +262,9 @@ const struct past_policy *undone_changes_find(const struct machine *machine,
     qsort(d.all, d.count, sizeof(*d.all), by_key);
     for (int32_t i = (int32_t)history->count - 1; i > search->base; i--) {
         const struct past_policy *policy = &history->policies[i];
-        bool is_protected = search->may_undo == NULL || !search->may_undo(search->data, policy);
-        if (compare_step(machine, i, is_protected, &d) && newest == NULL)
+        enum undoable undoable =
+            search->may_undo == NULL ? UNDO_NOTHING : search->may_undo(search->data, policy);
+        if (compare_step(machine, i, undoable, &d) && newest == NULL)
             newest = policy;
     }
     if (newest != NULL)

@@ -8,11 +8,13 @@
 
 enum { UNDONE_TEXT_SIZE = 200 };
 
+enum undoable { UNDO_NOTHING, UNDO_ALL_BUT_ADDITIONS, UNDO_ALL }; /* of the changes of a policy */
+
 /* Only policies behind the position `base` of the history count; with NONE, all do. */
 struct undone_search {
     const ProtobufCBinaryData *file;
     int32_t base;
-    bool (*may_undo)(const void *data, const struct past_policy *policy); /* NULL: none may be */
+    enum undoable (*may_undo)(const void *data, const struct past_policy *policy); /* or NULL */
     const void *data;
 };
 
