@@ -1,5 +1,6 @@
 /* What commands do to an instance, and what its checks and its monitor get. A command that fails
- * or hangs has no effect, except that a restart may fail after its stop. */
+ * or hangs has no effect, except that a restart may fail after its stop, and that half of the
+ * starts and promotions go wrong only after their work. */
 #include "tests/generated/world/world.h"
 
 #include "orchestrator/base/contract.h"
@@ -156,6 +157,13 @@ static bool end_start(struct gen_world *w, const struct gen_command *command)
     return true;
 }
 
+/* Such a start has launched its daemon, and then waited in vain for it to become ready. */
+static bool fails_after_its_work(const struct gen_command *command)
+{
+    return (command->verb == DO_START || command->verb == DO_PROMOTE) && command->status != 0 &&
+           (command->service + command->node) % 2 == 1;
+}
+
 int gen_command_end(struct gen_world *w, int32_t s, int32_t n)
 {
     struct gen_instance *instance = &w->instances[s][n];
@@ -166,6 +174,8 @@ int gen_command_end(struct gen_world *w, int32_t s, int32_t n)
         end_stop(w, &command);
     if (is_end && command.status == 0)
         end_role(instance);
+    if (fails_after_its_work(&command))
+        end_start(w, &command);
     if (command.verb == DO_DETACH && gen_runs(w, s, n) && !instance->is_promoted)
         instance->copy.source = GEN_NONE;
     else if (command.verb == DO_DETACH ||
