@@ -111,6 +111,18 @@ void member_warning_read(struct actor_node *node, const char *line)
         text_copy(next_answer(node)->sockets, LINE_SIZE, rest);
 }
 
+void member_warning_add_certain(struct actor_node *node, const char *text)
+{
+    if (text[0] == '\0')
+        return;
+    struct warning_answer *answer = next_answer(node);
+    struct member_warning *w = node->actor->findings[node->inquiry.member].warning;
+    mask_sanitize(answer->text, sizeof(answer->text), text, strlen(text));
+    answer->is_hint = false;
+    w->is_confirmed &= strcmp(w->last.text, answer->text) == 0;
+    text_copy(w->last.text, sizeof(w->last.text), answer->text);
+}
+
 void member_warning_hurry(struct actor_node *node)
 {
     node->inquiry.is_amiss = true;

@@ -14,6 +14,9 @@ void member_warning_ask(struct actor_node *node, const Ephor__Service *service, 
 void member_warning_read(struct actor_node *node, const char *line); /* It ignores other lines. */
 void member_warning_conclude(struct actor_node *node);               /* The node has answered. */
 
+/* Adds a flaw that needs no second inquiry, unless it is "". Call it just before the conclusion. */
+void member_warning_add_certain(struct actor_node *node, const char *text);
+
 /* Makes the next inquiry begin soon, because its answer would differ. */
 void member_warning_hurry(struct actor_node *node);
 

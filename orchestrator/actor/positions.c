@@ -109,7 +109,7 @@ const char *positions_warning(const struct actor *actor, size_t member, char lin
         for (const struct source *s = reader->sources; s < reader->sources + reader->count; s++)
             if (s->member == member && find_outsider(s) != NULL)
                 text_format(line, LINE_SIZE,
-                            "warn %s can confirm commits but is no member, so no commit counts as "
+                            "%s can confirm commits but is no member, so no commit counts as "
                             "synchronous: let only members confirm them",
                             find_outsider(s));
     }

@@ -20,8 +20,7 @@ struct former_readers positions_stop(struct actor *actor);
 void positions_adopt(struct actor *actor, struct former_readers former);
 void positions_close(struct actor *actor);
 
-/* Returns a line for member_warning_read if an outsider can confirm this member's commits
- * (base/followers.h), or "". */
+/* Returns a warning if an outsider can confirm this member's commits (base/followers.h), or "". */
 const char *positions_warning(const struct actor *actor, size_t member, char line[LINE_SIZE]);
 
 void positions_note_promotion(struct actor *actor, const char *service);

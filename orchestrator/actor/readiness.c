@@ -284,7 +284,8 @@ static void on_line(void *data, const char *line)
     if (strcmp(line, "ready") == 0 || text_starts_with(line, "unready ")) {
         char warning[LINE_SIZE];
         member_warning_read(node, provider_validation_warning(node->actor, node->inquiry.member));
-        member_warning_read(node, positions_warning(node->actor, node->inquiry.member, warning));
+        member_warning_add_certain(node,
+                                   positions_warning(node->actor, node->inquiry.member, warning));
         member_warning_conclude(node);
     }
     const char *ports_problem =

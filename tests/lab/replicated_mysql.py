@@ -541,6 +541,14 @@ def verify_names_settings_of_mysql(db):
     db.sql(3, "RESET PERSIST", "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '10.77.0.12' FOR CHANNEL 'other'")
     db.refuses(3, "it has a named source", "position")
     db.sql(3, "RESET REPLICA ALL FOR CHANNEL 'other'")
+    db.crash(3)
+    db.write_options(3, "performance_schema = OFF\n")
+    db.start(3)
+    claim_named(db, 3, "set performance_schema = ON", "1")
+    claim("synchronous=0" in db.script(3, "position"), "it is synchronous although its followers are unknown")
+    db.crash(3)
+    db.write_options(3)
+    db.start(3)
 
 
 def errors_are_reported_without_the_password(db):

@@ -30,7 +30,7 @@ const char *detach_find_flaw(const struct core *core, const struct replication *
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         count += i != primary && can_be_asked(core, i);
     if (replication_count_copies(r) == 0)
-        return _("the primary does not wait for a standby");
+        return _("the primary does not wait for a standby, or accepts one that is no member");
     if (count < count_needed(core, r))
         return _("too few standbys can be detached: the others are unreachable or paused");
     return r->detach_again_ms > core->at_ms ? _("detaching the standbys has failed") : NULL;

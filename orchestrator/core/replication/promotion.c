@@ -174,7 +174,8 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
         return true;
     if (copies == 0)
         return reject(f, false,
-                      _("may lack acknowledged writes: the primary waited for no standby"));
+                      _("may lack acknowledged writes: the primary waited for no standby, or "
+                        "accepted one that is no member"));
     if (!r->seen.is_known || candidate == j->primary || !is_witness(j, candidate))
         return reject(f, false, _("may lack acknowledged writes: its data cannot be verified"));
     if (witnesses < needed)

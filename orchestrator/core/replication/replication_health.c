@@ -248,7 +248,8 @@ static bool write_primary_flaw(const struct core *core, const struct replication
         text_format(text, LINE_SIZE, _("the position of the primary is unknown: %s"), own->problem);
     else if (has_setting && replication_count_required(r, &own->position) < r->synchronous)
         text_format(text, LINE_SIZE,
-                    _("the primary waits for %u standbys, but replication.synchronous is %u"),
+                    _("the primary waits for %u standbys that are certainly members, but "
+                      "replication.synchronous is %u"),
                     own->position.synchronous, r->synchronous);
     else if (own->setup[0] != '\0')
         text_format(text, LINE_SIZE, _("the primary fails replication.verify: %s"), own->setup);
