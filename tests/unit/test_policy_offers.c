@@ -615,6 +615,7 @@ TEST(test_a_changed_login_waits_for_the_other_controllers)
 /* ---------------------------------------------------------------- older files */
 
 #define N1 "{ node = \"n1\"; }"
+#define FIRST "{ node = \"n1\"; priority = 3; }"
 #define N2 "{ node = \"n2\"; }"
 #define WEB(members, more) "web : { members = ( " members " ); " more " };"
 #define DB "db : { members = ( " N1 " ); };"
@@ -727,16 +728,18 @@ static const struct {
     {PLAIN, EDITED, PLAIN DB, "would revert services.web.moves_max: "},
     {PLAIN, EDITED DB MAIL, WEB(N1, "hold_down = \"9s\";"),
      "would remove services.db, services.mail and revert services.web.moves_max: "},
-    {PLAIN, WEB(N1 "," N2, ""), WEB("{ node = \"n1\"; priority = 3; }", ""),
-     "would revert services.web.members: "},
+    {PLAIN, WEB(N1 "," N2, ""), WEB(FIRST, ""), "would revert services.web.members: "},
     {WEB(N1, RESTART("\"a\"")), WEB(N1, RESTART("\"a\", \"b\"")), WEB(N1, RESTART("\"a\", \"c\"")),
      "would revert services.web.restart"},
+    {PLAIN, EDITED, WEB(N1, "moves_max = 8;"), "would revert services.web.moves_max"},
+    {PLAIN, WEB(N2, ""), WEB(N1 "," N2, ""), "would revert services.web.members"},
+    {PLAIN, WEB(FIRST, ""), WEB(N1 "," N2, ""), "would revert services.web.members"},
+    {PLAIN, PLAIN DB, PLAIN "db : { members = ( " N2 " ); };", "would revert services.db.members"},
+    {PLAIN DB, EDITED DB, DB, "would remove services.web"},
     /* These were copied, edited and reloaded before the copy was noticed. */
     {PLAIN, PLAIN DB, EDITED DB, NULL},
     {PLAIN MAIL, PLAIN MAIL DB, PLAIN DB, NULL},
-    {PLAIN, EDITED, WEB(N1, "moves_max = 8;"), NULL},
-    {PLAIN, WEB(N1 "," N2, ""), WEB(N1 ", { node = \"n2\"; priority = 3; }", ""), NULL},
-    {WEB(N1, RESTART("\"a\"")), WEB(N1, RESTART("\"b\"")), WEB(N1, RESTART("\"c\"")), NULL},
+    {PLAIN, WEB(FIRST, ""), WEB(FIRST "," N2, ""), NULL},
 };
 
 TEST(test_a_file_must_not_undo_changes_of_others, .rows = COUNT_OF(edits))
@@ -755,22 +758,22 @@ TEST(test_the_base_of_a_file_outlasts_edits_and_restarts, .rows = 2)
 {
     bool was_copied = _i == 1;
     found_cluster(PLAIN);
-    apply_elsewhere(PLAIN DB);
+    apply_elsewhere(PLAIN DB MAIL);
     if (was_copied)
-        offer_file(COMPARISON, PLAIN DB);
-    offer_file(COMPARISON, EDITED);
+        offer_file(COMPARISON, PLAIN DB MAIL);
+    offer_file(COMPARISON, EDITED MAIL);
     restart_process();
-    offer_file(START, EDITED);
+    offer_file(START, EDITED MAIL);
     ck_assert(answer.is_accepted && proposed == NULL);
-    check_reload(EDITED, was_copied ? NULL : "would remove services.db");
+    check_reload(EDITED MAIL, was_copied ? NULL : "would remove services.db");
 }
 
 TEST(test_a_copy_of_a_policy_between_lacks_the_later_ones)
 {
     found_cluster(PLAIN);
-    apply_elsewhere(PLAIN DB);
-    apply_elsewhere(PLAIN DB MAIL);
-    offer_file(COMPARISON, PLAIN DB);
+    apply_elsewhere(EDITED DB);
+    apply_elsewhere(EDITED DB MAIL);
+    offer_file(COMPARISON, EDITED DB);
     check_reload(EDITED, "would remove services.mail: ");
 }
 
@@ -811,12 +814,12 @@ TEST(test_a_base_that_has_left_the_history)
     check_reload(WEB(N1, "hold_down = \"17m\";") DB, NULL);
 }
 
-TEST(test_a_restored_file_is_as_old_as_its_policy)
+TEST(test_a_restored_file_is_as_old_as_the_policy_that_it_resembles, .rows = 2)
 {
     found_cluster(PLAIN);
     apply_elsewhere(PLAIN DB);
     offer_file(COMPARISON, PLAIN DB);
-    offer_file(APPLY, PLAIN);
+    offer_file(APPLY, _i == 0 ? PLAIN : EDITED);
     answer_survey(OTHER, "other");
     answer_survey(THIRD, "other");
     check_refused("would remove services.db", written);

@@ -41,9 +41,6 @@ void file_base_set_digest(struct quorum *q, const char *digest)
 int32_t file_base_find(const struct quorum *q)
 {
     const struct file_base *base = &q->file_base;
-    int32_t contained = find_number(&q->machine.history, number_of_file(q));
-    if (contained != NONE)
-        return contained;
     return find_number(&q->machine.history, base->seen != 0 ? base->seen : base->recalled);
 }
 

@@ -14,8 +14,9 @@
 #include <string.h>
 
 enum { LIST_MAX = 8192 }; /* Lists are compared in quadratic time; longer ones count as a whole. */
+enum { ELEMENT_SIZE = 1024 };
 
-/* A change has one difference, and another one for each element that it adds or removes. */
+/* A change has one difference for each key; see list_keys. */
 struct difference {
     uint64_t key;
     bool is_removal;    /* of an object */
@@ -26,7 +27,7 @@ struct difference {
 
 struct differences {
     struct difference *all; /* sorted by their keys, once they are complete */
-    size_t count, room;
+    size_t count, room, changes;
 };
 
 typedef void key_fn(void *data, uint64_t key);
@@ -53,8 +54,8 @@ static const char *open_list(const char *value)
     return is_list ? value + 1 : NULL;
 }
 
-/* A group, such as a member, is known by its first setting. Returns false at the end. */
-static bool next_element(const char **list, char element[TEXT_SIZE])
+/* Returns false at the end. */
+static bool next_element(const char **list, char element[ELEMENT_SIZE])
 {
     const char *begin = *list + strspn(*list, ", "), *end = begin;
     int depth = 0;
@@ -69,44 +70,45 @@ static bool next_element(const char **list, char element[TEXT_SIZE])
             depth += (strchr("[({", *end) != NULL) - (strchr("])}", *end) != NULL);
     }
     *list = end;
-    if (*begin == '{')
-        end = begin + strcspn(begin, ";}");
     while (end > begin && end[-1] == ' ')
         end--;
-    text_format(element, TEXT_SIZE, "%.*s", (int)(end - begin), begin);
+    text_format(element, ELEMENT_SIZE, "%.*s", (int)(end - begin), begin);
     return end > begin;
 }
 
 static bool has_element(const char *list, const char *wanted)
 {
-    char element[TEXT_SIZE];
+    char element[ELEMENT_SIZE];
     while (next_element(&list, element))
         if (strcmp(element, wanted) == 0)
             return true;
     return false;
 }
 
-static bool has_all(const char *list, const char *wanted)
+/* An object that is missing on one side meets every change of it on the other. */
+static void list_object_keys(const struct policy_change *change, bool is_of_file, key_fn *on_key,
+                             void *data)
 {
-    char element[TEXT_SIZE];
-    while (next_element(&wanted, element))
-        if (!has_element(list, element))
-            return false;
-    return true;
+    const struct policy_change object = {.object = change->object};
+    if (change->kind != POLICY_ADDED)
+        on_key(data,
+               key_of(&object, (change->kind == POLICY_REMOVED) == is_of_file ? "<" : ">", ""));
 }
 
-/* An earlier policy that has replaced elements has changed a value, as in the words of a command.
- * A new order says nothing about which order it is. */
+/* Lists meet only in their elements, so that a copy can be extended at once. A new order says
+ * nothing about which order it is. */
 static void list_keys(const struct policy_change *change, bool is_of_file, key_fn *on_key,
                       void *data)
 {
-    char element[TEXT_SIZE];
+    char element[ELEMENT_SIZE];
     if (change->object[0] == '\0' && change->setting != NULL &&
         strcmp(change->setting, "order") == 0)
         return;
-    on_key(data, key_of(change, "=", change->new_value));
     const char *old = open_list(change->old_value), *fresh = open_list(change->new_value);
-    if (old == NULL || fresh == NULL || !(is_of_file || has_all(old, fresh) || has_all(fresh, old)))
+    bool are_lists = old != NULL && fresh != NULL;
+    list_object_keys(change, is_of_file, on_key, data);
+    on_key(data, key_of(change, "=", are_lists ? change->new_value : ""));
+    if (!are_lists)
         return;
     for (const char *list = old; next_element(&list, element);)
         if (!has_element(fresh, element))
@@ -148,6 +150,7 @@ static void on_change_of_file(void *data, const struct policy_change *change)
     list_keys(change, true, add_key, d);
     if (change->kind == POLICY_REMOVED)
         d->all[d->count - 1].is_removal = true;
+    d->changes++;
 }
 
 static void mark_key(void *data, uint64_t key)
@@ -185,6 +188,32 @@ static bool compare_step(const struct machine *machine, int32_t position, enum u
             (undoable == UNDO_NOTHING || d->all[i].is_removal))
             undoes = d->all[i].is_undone = true;
     return undoes;
+}
+
+static void count_change(void *data, const struct policy_change *change)
+{
+    (void)change;
+    ++*(size_t *)data;
+}
+
+/* Going back, an old file becomes ever more like the policies, and an edit of a current one less.
+ * The search ends there, so that a usual reload compares only one more policy. */
+static int32_t find_most_alike(const struct history *history, const ProtobufCBinaryData *file,
+                               size_t changes)
+{
+    int32_t best = (int32_t)history->count - 1;
+    for (int32_t i = best - 1; i >= 0 && history->policies[i].shared != NULL; i--) {
+        const ProtobufCBinaryData bytes =
+            policy_sections(&history->policies[i].shared->bytes).proposed;
+        size_t count = 0;
+        policy_diff_bytes(&bytes, file, count_change, &count);
+        if (count > changes)
+            break;
+        if (count < changes)
+            best = i;
+        changes = count;
+    }
+    return best;
 }
 
 /* ---------------------------------------------------------------- words */
@@ -253,14 +282,15 @@ const struct past_policy *undone_changes_find(const struct machine *machine,
     const struct past_policy *newest = NULL;
     struct differences d = {.all = NULL};
     text[0] = '\0';
-    if (search->base + 1 >= (int32_t)history->count)
+    if (history->count == 0)
         return NULL;
     const ProtobufCBinaryData active = machine_written_policy(machine);
     policy_diff_bytes(&active, search->file, on_change_of_file, &d);
     if (d.all == NULL)
         return NULL;
     qsort(d.all, d.count, sizeof(*d.all), by_key);
-    for (int32_t i = (int32_t)history->count - 1; i > search->base; i--) {
+    int32_t alike = find_most_alike(history, search->file, d.changes);
+    for (int32_t i = (int32_t)history->count - 1; i > search->base || i > alike; i--) {
         const struct past_policy *policy = &history->policies[i];
         enum undoable undoable =
             search->may_undo == NULL ? UNDO_NOTHING : search->may_undo(search->data, policy);

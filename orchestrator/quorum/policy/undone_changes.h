@@ -1,6 +1,5 @@
-/* Which changes of the recent policies would a file take back? It does so if it lacks an object or
- * an element of a list that they have added, has one that they have removed, or has the value that
- * a setting had before them. A third value of a setting is an edit like any other. */
+/* Which changes of the recent policies would a file take back? It does so if it differs from the
+ * active policy in an object, a setting or an element of a list that they have changed. */
 #ifndef QUORUM_POLICY_UNDONE_CHANGES_H
 #define QUORUM_POLICY_UNDONE_CHANGES_H
 
@@ -10,7 +9,8 @@ enum { UNDONE_TEXT_SIZE = 200 };
 
 enum undoable { UNDO_NOTHING, UNDO_ALL_BUT_ADDITIONS, UNDO_ALL }; /* of the changes of a policy */
 
-/* Only policies behind the position `base` of the history count; with NONE, all do. */
+/* Only policies behind the position `base` of the history count; with NONE, all do. If the file is
+ * more like an earlier one, as a restored backup is, then that is its base. */
 struct undone_search {
     const ProtobufCBinaryData *file;
     int32_t base;
