@@ -31,11 +31,13 @@ await_command() { # It reads the command's pid and status, and prints "STATUS LE
 }
 
 # $limit_known has numbers of processes and of the sessions that they have begun. This adds their children and the
-# members of those sessions, and drops what has ended. Zombies do not count, because not every init reaps them.
+# members of those sessions, and drops what has ended. Zombies without further threads do not count, because
+# not every init reaps them.
 list_processes() { # -> $limit_pids; it fails if there are none
     # shellcheck disable=SC2046 # Each word is PID:PARENT:SESSION.
     set -- $(set +f; grep -H '' /proc/[0-9]*/stat 2>/dev/null |
-        sed -n 's|^/proc/\([0-9]*\)/stat:.*) [^ZX] \([0-9]*\) [0-9]* \([0-9]*\) [^)]*$|\1:\2:\3|p')
+        sed -n -e '/) [ZX]\( [^ ]*\)\{16\} [01] [^)]*$/d' \
+            -e 's|^/proc/\([0-9]*\)/stat:.*) . \([0-9]*\) [0-9]* \([0-9]*\) [^)]*$|\1:\2:\3|p')
     limit_pids='' limit_before=none
     until [ "$limit_pids" = "$limit_before" ]; do
         limit_before=$limit_pids limit_pids='' limit_sessions=''
@@ -55,6 +57,16 @@ list_processes() { # -> $limit_pids; it fails if there are none
 
 read_limit_clock() { read -r limit_now _ </proc/uptime; limit_now=${limit_now%.*}${limit_now#*.}; }
 
+# A child that is born between the list and the signal would lose its parent, and could not be found again.
+freeze_processes() {
+    for _ in 1 2 3 4 5; do
+        limit_frozen=$limit_pids
+        kill -STOP $limit_pids
+        list_processes
+        [ "$limit_pids" != "$limit_frozen" ] || return
+    done
+}
+
 # If a process belongs to another user, as under sudo, this prints the numbers for list_processes. Any other that
 # outlasts SIGKILL hangs in the kernel, and will never run again.
 end_processes() {
@@ -63,6 +75,7 @@ end_processes() {
     read_limit_clock; limit_end=$limit_now
     while sleep 0.05 || sleep 1; read_limit_clock; list_processes; do
         [ "$limit_now" -lt $((limit_end + 200)) ] && continue
+        freeze_processes
         kill -9 $limit_pids
         [ "$limit_now" -lt $((limit_end + 300)) ] || break
     done

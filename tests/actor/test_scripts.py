@@ -1135,6 +1135,15 @@ def test_nothing_of_an_order_outlasts_its_limit(shell):
         claim(lines == ["exit 124"], f"{timeout}: {lines}")
 
 
+def test_no_worker_of_an_order_escapes(shell):
+    """One worker has only a second thread left. Others are begun, each in its own session, until the very end."""
+    threads = "import ctypes as c, threading as t; t.Timer(600, int).start(); c.CDLL(None).pthread_exit(0)"
+    start = (f"exec 5>{STATE}/start; flock 5; trap '' TERM; {sys.executable} -c '{threads}' & "
+             "while :; do setsid sleep 600 & sleep 0.01; done")
+    claim(order(shell, 1, 1, "sh", "-c", start, timeout=1) == ["exit 124"], "no limit")
+    claim(not is_locked("start"), "a worker goes on")
+
+
 def test_a_daemon_outlasts_the_limit_of_a_later_order(shell):
     for number, timeout in enumerate(each_timeout(), 1):
         start = f"exec 5>{STATE}/{number}; flock 5; sleep 60 >/dev/null 2>&1 &"
