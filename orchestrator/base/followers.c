@@ -74,8 +74,11 @@ void followers_read(struct followers *member, const char *output, bool is_primar
     read_addresses(member, text);
     member->is_described = find_value(text, "name=", member->name) || member->addresses[0] != '\0';
     find_value(text, "session=", session);
-    if (strcmp(session, member->session) != 0)
+    if (strcmp(session, member->session) != 0) {
         member->is_session_proven = member->is_session_missed = false;
+        text_copy(member->former_namesake, FOLLOWER_SIZE, member->namesake);
+        member->namesake[0] = '\0';
+    }
     text_copy(member->session, sizeof(member->session), session);
 }
 
@@ -135,16 +138,28 @@ static bool resembles(const struct followers *m, const struct follower *f, enum 
 }
 
 /* It prefers the least suspect follower, so that the blame stays with the same one. */
-static bool explain_one(struct followers *primary, const struct followers *m, enum resemblance how)
+static bool explain_one(struct followers *primary, struct followers *m, enum resemblance how)
 {
     struct follower *best = NULL;
     for (struct follower *f = primary->list; f < primary->list + primary->count; f++)
         if (!f->is_explained && resembles(m, f, how) &&
             (best == NULL || f->unexplained < best->unexplained))
             best = f;
-    if (best != NULL)
-        best->is_explained = true;
-    return best != NULL;
+    if (best == NULL)
+        return false;
+    if (how == BY_NAME && m->session[0] != '\0')
+        text_copy(m->namesake, FOLLOWER_SIZE, best->text);
+    best->is_explained = true;
+    return true;
+}
+
+/* A member behind several proxies may return from another address, while the primary still lists
+ * its broken connection. */
+static void prove_former_session(struct followers *primary, struct followers *m)
+{
+    for (struct follower *f = primary->list; f < primary->list + primary->count; f++)
+        f->is_proven |= strcmp(f->text, m->former_namesake) == 0;
+    m->former_namesake[0] = '\0';
 }
 
 static bool may_be_explained_later(const struct follower *f, const struct followers *primary,
@@ -160,8 +175,10 @@ static void judge_primary(struct followers *primary, struct followers *const mem
                           size_t count)
 {
     struct follower *end = primary->list + primary->count;
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
+        prove_former_session(primary, members[i]);
         members[i]->is_taken = members[i] == primary || prove(primary, members[i]);
+    }
     for (struct follower *f = primary->list; f < end; f++)
         f->is_explained = f->is_proven;
     for (enum resemblance how = BY_ADDRESS; how < RESEMBLANCES; how++)

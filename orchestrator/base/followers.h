@@ -38,6 +38,8 @@ struct followers {
     bool is_translated;            /* Its address is evidently not the one that its source sees. */
     bool is_taken;                 /* It accounts for a follower of the primary that is judged. */
     char name[FOLLOWER_SIZE], session[FOLLOWER_SIZE];
+    /* These followers were taken for it because of their name: in this session, and in the last. */
+    char namesake[FOLLOWER_SIZE], former_namesake[FOLLOWER_SIZE];
     char addresses[FOLLOWER_ADDRESSES_SIZE]; /* Each stands between two blanks. */
     size_t count;
     struct follower list[FOLLOWERS_MAX];
