@@ -20,7 +20,8 @@ static struct gen_plan draw(uint64_t seed)
  * fail. */
 TEST(everything_is_drawn)
 {
-    uint32_t features = 0, traits = 0, events = 0, controllers = 0, services = 0, ties = 0;
+    uint32_t features = 0, traits = 0, controllers = 0, services = 0, ties = 0;
+    uint64_t events = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct gen_plan plan = draw(seed);
         const struct gen_installation *in = &plan.installation;
@@ -37,12 +38,12 @@ TEST(everything_is_drawn)
             struct gen_plan other = {.installation = *in};
             gen_plan_draw_events(&other, seed * SEEDS + history);
             for (int32_t i = 0; i < other.event_count; i++)
-                events |= GEN_BIT(other.events[i].kind);
+                events |= GEN_EVENT_BIT(other.events[i].kind);
         }
     }
     ck_assert_uint_eq(features, GEN_BIT(FEATURE_NONE) - 1);
     ck_assert_uint_eq(traits, GEN_BIT(TRAIT_NONE) - 1);
-    ck_assert_uint_eq(events, GEN_BIT(ON_KINDS) - 1);
+    ck_assert_uint_eq(events, GEN_EVENT_BIT(ON_KINDS) - 1);
     ck_assert_uint_eq(controllers, GEN_BIT(GEN_CONTROLLERS) - 1);
     ck_assert_uint_eq(services, GEN_BIT(GEN_SERVICES) - 1);
     ck_assert_uint_eq(ties, 15);

@@ -39,7 +39,7 @@ struct gen_world *whole_cluster_world(void)
 
 static void follow_node(const struct gen_world *w, struct whole_node *node)
 {
-    uint32_t faults = w->now.machines[node->index];
+    uint64_t faults = w->now.machines[node->index];
     node->is_unplugged = gen_has(faults, ON_CABLE);
     node->is_ssh_cut = gen_has(faults, ON_SSH);
     if (gen_has(faults, ON_POWER) != node->is_down)
@@ -70,15 +70,17 @@ static void follow_paths(const struct gen_world *w, int32_t controller)
 static void follow_controller(const struct gen_world *w, int32_t controller)
 {
     struct whole_controller *c = &cluster.whole->controllers[controller + 1];
-    uint32_t faults = w->now.controllers[controller] |
-                      (w->now.machines[gen_machine_of(&w->in, controller)] & GEN_BIT(ON_POWER));
+    uint64_t faults =
+        w->now.controllers[controller] |
+        (w->now.machines[gen_machine_of(&w->in, controller)] & GEN_EVENT_BIT(ON_POWER));
     bool is_off = c->server->state == SIM_CRASHED && !c->is_restarting;
     if (is_off && gen_has(w->now.running, controller)) {
         c->stop_down_us = 0;
         sim_server_start(cluster.sim, c->server);
-    } else if (is_off || faults == 0 || (faults == GEN_BIT(ON_STOP) && c->stop_down_us != 0)) {
+    } else if (is_off || faults == 0 ||
+               (faults == GEN_EVENT_BIT(ON_STOP) && c->stop_down_us != 0)) {
         return;
-    } else if (faults == GEN_BIT(ON_STOP) && whole_controller_is_usable(c)) {
+    } else if (faults == GEN_EVENT_BIT(ON_STOP) && whole_controller_is_usable(c)) {
         whole_controller_stop(c, WHOLE_NEVER_US);
     } else {
         whole_controller_power_off(c);

@@ -20,9 +20,9 @@ static bool is_overlap_excused(struct gen_judge *j, uint32_t nodes)
 /* A packet filter lets beacons pass, so it breaks no assumption of the gateway. */
 static bool is_pair_apart(const struct gen_world *w)
 {
-    uint32_t faults = w->now.machines[0] | w->now.machines[1];
+    uint64_t faults = w->now.machines[0] | w->now.machines[1];
     return gen_uses(&w->in, FEATURE_GATEWAY) &&
-           (faults & (GEN_BIT(ON_CABLE) | GEN_BIT(ON_SITE_CUT))) != 0;
+           (faults & (GEN_EVENT_BIT(ON_CABLE) | GEN_EVENT_BIT(ON_SITE_CUT))) != 0;
 }
 
 void gen_addresses_review(struct gen_judge *j)

@@ -95,8 +95,8 @@ static bool is_cut_off(const struct gen_world *w, int32_t node)
     for (int32_t i = 0; i < w->in.controllers; i++)
         count += !gen_has(c->links[gen_machine_of(&w->in, i)], node) || gen_has(c->blind[i], node);
     return 2 * count >= w->in.controllers && gen_has(c->open, node) &&
-           (c->cluster & (GEN_BIT(ON_FILTER) | GEN_BIT(ON_SITE_CUT) | GEN_BIT(ON_BLIND) |
-                          GEN_BIT(ON_CABLE))) != 0;
+           (c->cluster & (GEN_EVENT_BIT(ON_FILTER) | GEN_EVENT_BIT(ON_SITE_CUT) |
+                          GEN_EVENT_BIT(ON_BLIND) | GEN_EVENT_BIT(ON_CABLE))) != 0;
 }
 
 /* Promises come from the other members, and need all of them. One that has booted has to meet a
@@ -113,7 +113,8 @@ static bool is_promised(const struct gen_judge *j, int32_t s, int32_t node)
 
 static void review_nodes(struct gen_judge *j)
 {
-    const uint32_t harmless = GEN_BIT(ON_SSH) | GEN_BIT(ON_FENCE_FAILS) | GEN_BIT(ON_DRAIN);
+    const uint64_t harmless =
+        GEN_EVENT_BIT(ON_SSH) | GEN_EVENT_BIT(ON_FENCE_FAILS) | GEN_EVENT_BIT(ON_DRAIN);
     const struct gen_world *w = j->w;
     for (int32_t n = 0; n < w->in.nodes; n++) {
         struct gen_node_record *node = &j->nodes[n];
@@ -259,8 +260,8 @@ void gen_harm_check_fence(struct gen_judge *j, int32_t node)
 /* One ordinary event in a healthy installation costs each service at most one outage. */
 void gen_harm_check_outage(struct gen_judge *j, int32_t s)
 {
-    const uint32_t ordinary =
-        GEN_BIT(ON_SWITCHOVER) | GEN_BIT(ON_RESTART) | GEN_BIT(ON_DRAIN) | GEN_BIT(ON_POWER);
+    const uint64_t ordinary = GEN_EVENT_BIT(ON_SWITCHOVER) | GEN_EVENT_BIT(ON_RESTART) |
+                              GEN_EVENT_BIT(ON_DRAIN) | GEN_EVENT_BIT(ON_POWER);
     const uint32_t restless =
         GEN_BIT(TRAIT_FAILBACK) | GEN_BIT(TRAIT_SPREAD) | GEN_BIT(TRAIT_SELF_STARTING);
     FOR_EACH_BIT (other, j->records[s].component)

@@ -24,7 +24,7 @@ static void describe(struct gen_judge *j, int32_t s, const char *details)
     const struct gen_installation *in = &j->w->in;
     const struct gen_record *r = &j->records[s];
     struct gen_finding *f = &j->finding;
-    uint32_t events = 0;
+    uint64_t events = 0;
     add_word(f, details, true);
     add_word(f, r->rule, true);
     FOR_EACH_BIT (other, r->component)
@@ -194,7 +194,7 @@ int64_t gen_notice_ms(const struct gen_judge *j, int32_t service)
 
 int64_t gen_work_ms(const struct gen_judge *j, int32_t s)
 {
-    const uint32_t hangs = GEN_BIT(ON_START_HANGS) | GEN_BIT(ON_STOP_HANGS);
+    const uint64_t hangs = GEN_EVENT_BIT(ON_START_HANGS) | GEN_EVENT_BIT(ON_STOP_HANGS);
     int64_t work_ms = 0;
     FOR_EACH_BIT (other, j->records[s].component) {
         const struct gen_service *service = &j->w->in.services[other];
@@ -222,7 +222,7 @@ int32_t gen_times_count(const struct gen_times *times, int64_t least, int64_t mo
 /* With a gateway, one controller of a pair takes over when the other machine is gone. */
 static uint32_t find_actors(const struct gen_world *w)
 {
-    const uint32_t gone = GEN_BIT(ON_POWER) | GEN_BIT(ON_CABLE);
+    const uint64_t gone = GEN_EVENT_BIT(ON_POWER) | GEN_EVENT_BIT(ON_CABLE);
     if (w->now.quorum != 0 || !gen_uses(&w->in, FEATURE_GATEWAY) ||
         gen_has(w->now.cluster, ON_NO_GATEWAY))
         return w->now.quorum;
@@ -331,7 +331,8 @@ void gen_judge_note_event(struct gen_judge *j, const struct gen_fault *event)
     bool is_of_service = target == AT_INSTANCE || target == AT_STANDBY || target == AT_SERVICE;
     bool is_calm = j->is_at_rest && !gen_is_recent(j, j->command_ms, CALM_MS);
     for (int32_t s = 0; s < GEN_SERVICES; s++) {
-        j->records[s].events |= !is_of_service || s == event->service ? GEN_BIT(event->kind) : 0;
+        j->records[s].events |=
+            !is_of_service || s == event->service ? GEN_EVENT_BIT(event->kind) : 0;
         j->records[s].outages *= j->disturbances > 0;
     }
     /* A request for a follower concerns its head, also if the follower is only observed. */

@@ -83,7 +83,7 @@ struct gen_times { /* The oldest ones are overwritten. */
 struct gen_record { /* of one service */
     /* Ties, as bits. Each of them includes indirect ones, and omits observed services. */
     uint32_t required, dependants, group, upstream, component;
-    uint32_t events;          /* These kinds have concerned it. */
+    uint64_t events;          /* These kinds have concerned it. */
     char rule[GEN_KIND_SIZE]; /* The journal has last named this one for it: "why-restart-first". */
     bool is_served;
     int64_t served_ms; /* is_served changed then. */

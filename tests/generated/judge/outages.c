@@ -7,7 +7,7 @@
 
 enum { BOUND_MS = 120000, PROBED_MS = 30000, ATTEMPTS_AT_THE_START = 1 };
 
-static const uint32_t stop_faults = GEN_BIT(ON_STOP_FAILS) | GEN_BIT(ON_STOP_HANGS);
+static const uint64_t stop_faults = GEN_EVENT_BIT(ON_STOP_FAILS) | GEN_EVENT_BIT(ON_STOP_HANGS);
 
 /* ---------------------------------------------------------------- what Ephor has to assume */
 
@@ -135,9 +135,9 @@ static bool can_serve_on(const struct gen_judge *j, int32_t s, int32_t node)
     const struct gen_service *service = &w->in.services[s];
     const uint32_t starters =
         GEN_BIT(TRAIT_ACTIVE_ONLY) | GEN_BIT(TRAIT_AGENT) | GEN_BIT(TRAIT_RESTART);
-    uint32_t faults = w->now.instances[s][node];
+    uint64_t faults = w->now.instances[s][node];
     bool needs_start = !gen_runs(w, s, node) || faults != 0;
-    return gen_has(service->members, node) && (faults & ~GEN_BIT(ON_HANG)) == 0 &&
+    return gen_has(service->members, node) && (faults & ~GEN_EVENT_BIT(ON_HANG)) == 0 &&
            (!needs_start || (service->traits & starters) != 0) && !is_taken(j, s, node) &&
            (!gen_is(service, TRAIT_REPLICATED) || has_the_data(j, s, node));
 }

@@ -11,8 +11,8 @@ enum { REPORTED_MS = 30000, ENDED_MS = 15000 };
  * address, so one working member is enough for a spread service. */
 static bool is_unseen(const struct gen_judge *j, int32_t s)
 {
-    const uint32_t cuts =
-        GEN_BIT(ON_FILTER) | GEN_BIT(ON_SITE_CUT) | GEN_BIT(ON_BLIND) | GEN_BIT(ON_SSH);
+    const uint64_t cuts = GEN_EVENT_BIT(ON_FILTER) | GEN_EVENT_BIT(ON_SITE_CUT) |
+                          GEN_EVENT_BIT(ON_BLIND) | GEN_EVENT_BIT(ON_SSH);
     const struct gen_world *w = j->w;
     const struct gen_service *service = &w->in.services[s];
     FOR_EACH_BIT (c, w->in.controllers <= 2 ? w->now.running : 0)

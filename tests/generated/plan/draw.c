@@ -17,7 +17,7 @@ enum { TRIES_MAX = 6, INSTALLATIONS_MAX = 100, AIMED_FACTOR = 5 };
 struct swarm {
     struct sim_random random;
     uint32_t percents[TRAIT_NONE];
-    uint32_t aimed_kinds;
+    uint64_t aimed_kinds;
     uint32_t together_percent, requires_percent, after_percent, apart_percent;
     bool is_uniform; /* All nodes are members of all services. */
 };
@@ -36,11 +36,11 @@ static int32_t between(struct swarm *swarm, int32_t least, int32_t most)
     ((const int32_t[]){__VA_ARGS__})[between( \
         swarm, 0, (int32_t)(sizeof((int32_t[]){__VA_ARGS__}) / sizeof(int32_t)) - 1)]
 
-static uint32_t draw_subset(struct swarm *swarm, int32_t count, uint32_t percent)
+static uint64_t draw_subset(struct swarm *swarm, int32_t count, uint32_t percent)
 {
-    uint32_t bits = 0;
+    uint64_t bits = 0;
     for (int32_t i = 0; i < count; i++)
-        bits |= happens(swarm, percent) ? GEN_BIT(i) : 0;
+        bits |= happens(swarm, percent) ? UINT64_C(1) << i : 0;
     return bits;
 }
 
@@ -92,7 +92,7 @@ static void draw_service(struct swarm *swarm, struct gen_installation *in, int32
     for (int32_t t = 0; t < TRAIT_NONE; t++)
         service->traits |= happens(swarm, swarm->percents[t]) ? GEN_BIT(t) : 0;
     service->traits = keep_one_way(service->traits);
-    service->members = draw_subset(swarm, in->nodes, swarm->is_uniform ? 100 : 65);
+    service->members = (uint32_t)draw_subset(swarm, in->nodes, swarm->is_uniform ? 100 : 65);
     service->preferred = happens(swarm, 20) ? GEN_NONE : between(swarm, 0, in->nodes - 1);
     service->interval_ms = ONE_OF(swarm, 1000, 2000, 5000);
     if (gen_is(service, TRAIT_AGENT) && happens(swarm, 50))
@@ -184,13 +184,13 @@ void gen_plan_draw_installation(struct gen_plan *plan, uint64_t seed, bool has_o
 /* ---------------------------------------------------------------- the events */
 
 /* These events try what only some installations have, so those get more of them. */
-static uint32_t find_aimed_kinds(const struct gen_installation *in)
+static uint64_t find_aimed_kinds(const struct gen_installation *in)
 {
-    static const uint32_t kinds[FEATURE_NONE] = {
-        [FEATURE_GATEWAY] = GEN_BIT(ON_FILTER) | GEN_BIT(ON_NO_GATEWAY),
-        [FEATURE_SITES] = GEN_BIT(ON_SITE_POWER) | GEN_BIT(ON_SITE_CUT),
-        [FEATURE_DISCOVERY] = GEN_BIT(ON_OMITTED)};
-    uint32_t aimed = 0;
+    static const uint64_t kinds[FEATURE_NONE] = {
+        [FEATURE_GATEWAY] = GEN_EVENT_BIT(ON_FILTER) | GEN_EVENT_BIT(ON_NO_GATEWAY),
+        [FEATURE_SITES] = GEN_EVENT_BIT(ON_SITE_POWER) | GEN_EVENT_BIT(ON_SITE_CUT),
+        [FEATURE_DISCOVERY] = GEN_EVENT_BIT(ON_OMITTED)};
+    uint64_t aimed = 0;
     FOR_EACH_BIT (feature, in->features)
         aimed |= kinds[feature];
     return aimed;
@@ -199,10 +199,10 @@ static uint32_t find_aimed_kinds(const struct gen_installation *in)
 static uint32_t weigh(const struct swarm *swarm, int32_t kind)
 {
     return gen_event_types[kind].weight *
-           ((swarm->aimed_kinds & GEN_BIT(kind)) != 0 ? AIMED_FACTOR : 1);
+           ((swarm->aimed_kinds & GEN_EVENT_BIT(kind)) != 0 ? AIMED_FACTOR : 1);
 }
 
-static enum gen_event_kind draw_kind(struct swarm *swarm, uint32_t kinds)
+static enum gen_event_kind draw_kind(struct swarm *swarm, uint64_t kinds)
 {
     uint32_t total = 0;
     FOR_EACH_BIT (kind, kinds)
@@ -237,7 +237,7 @@ static int32_t draw_duration(struct swarm *swarm, enum gen_span span)
 }
 
 static struct gen_event draw_event(struct swarm *swarm, const struct gen_installation *in,
-                                   int32_t services, uint32_t kinds)
+                                   int32_t services, uint64_t kinds)
 {
     struct gen_event event = {.kind = draw_kind(swarm, kinds)};
     const struct gen_event_type *type = &gen_event_types[event.kind];
@@ -265,12 +265,13 @@ static void add_event(struct gen_plan *plan, struct gen_event event)
  * follows. */
 void gen_plan_draw_events(struct gen_plan *plan, uint64_t seed)
 {
-    const uint32_t all = GEN_BIT(ON_KINDS) - 1;
-    const uint32_t moving = GEN_BIT(ON_POWER) | GEN_BIT(ON_BREAK) | GEN_BIT(ON_DRAIN);
+    const uint64_t all = GEN_EVENT_BIT(ON_KINDS) - 1;
+    const uint64_t moving =
+        GEN_EVENT_BIT(ON_POWER) | GEN_EVENT_BIT(ON_BREAK) | GEN_EVENT_BIT(ON_DRAIN);
     struct gen_installation *in = &plan->installation;
     struct swarm swarm = {.random = {sim_mix(~seed)}, .aimed_kinds = find_aimed_kinds(in)};
     int32_t services = __builtin_popcount(gen_services(in));
-    uint32_t kinds =
+    uint64_t kinds =
         draw_subset(&swarm, ON_KINDS, (uint32_t)ONE_OF(&swarm, 15, 30, 60)) | swarm.aimed_kinds;
     int32_t count = ONE_OF(&swarm, 1, 1, 1, 2, 2, 2, 3, 4, 5, GEN_EVENTS);
     plan->seed = seed;
@@ -281,7 +282,7 @@ void gen_plan_draw_events(struct gen_plan *plan, uint64_t seed)
         if (event.kind == ON_ADD && plan->event_count == 0 && services > 1)
             in->services[event.service].is_there = false;
         add_event(plan, event);
-        if (event.for_ms == GEN_LASTING && (moving & GEN_BIT(event.kind)) == 0 &&
+        if (event.for_ms == GEN_LASTING && (moving & GEN_EVENT_BIT(event.kind)) == 0 &&
             happens(&swarm, 70))
             add_event(plan, draw_event(&swarm, in, services, moving));
     }

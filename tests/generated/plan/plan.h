@@ -25,6 +25,7 @@ enum {
 };
 
 #define GEN_BIT(number) (1U << (number))
+#define GEN_EVENT_BIT(kind) (UINT64_C(1) << (kind))
 
 /* clang-format off */
 /* X(NAME, "word", percent of those that have it, the trait without which it means nothing) */
@@ -110,6 +111,7 @@ enum gen_trait { GEN_TRAIT_LIST(WORD) TRAIT_NONE };
 #undef WORD
 #define WORD(name, ...) ON_##name,
 enum gen_event_kind { GEN_EVENT_LIST(WORD) ON_KINDS };
+_Static_assert(ON_KINDS < 64, "sets of events are the bits of a uint64_t");
 #undef WORD
 
 struct gen_option { /* a row of the first two lists */

@@ -21,7 +21,7 @@ static bool is_sound(const struct gen_world *w, const struct gen_conditions *c, 
 {
     const struct gen_instance *instance = &w->instances[service][node];
     return instance->definitions != 0 && !instance->is_expired &&
-           (c->instances[service][node] & (GEN_BIT(ON_HANG) | GEN_BIT(ON_ERRORS))) == 0;
+           (c->instances[service][node] & (GEN_EVENT_BIT(ON_HANG) | GEN_EVENT_BIT(ON_ERRORS))) == 0;
 }
 
 static bool is_available(const struct gen_world *w, const struct gen_conditions *c, int32_t service,

@@ -82,7 +82,7 @@ static int64_t begin_stop(struct gen_world *w, struct gen_command *command)
 {
     const struct gen_service *service = &w->in.services[command->service];
     struct gen_instance *instance = &w->instances[command->service][command->node];
-    uint32_t faults = w->now.instances[command->service][command->node];
+    uint64_t faults = w->now.instances[command->service][command->node];
     bool has_work = gen_has(instance->definitions, command->definition) &&
                     (command->verb != DO_DEMOTE || instance->is_promoted);
     if (!has_work)
@@ -97,7 +97,7 @@ static int64_t begin_stop(struct gen_world *w, struct gen_command *command)
 
 static int64_t begin_start(struct gen_world *w, struct gen_command *command)
 {
-    uint32_t faults = w->now.instances[command->service][command->node];
+    uint64_t faults = w->now.instances[command->service][command->node];
     bool is_redundant =
         gen_has(w->instances[command->service][command->node].definitions, command->definition) &&
         (command->verb == DO_START ||
@@ -237,7 +237,7 @@ enum gen_answer gen_ask(const struct gen_world *w, const struct gen_conditions *
 int gen_monitor(const struct gen_world *w, int32_t service, int32_t node, int32_t definition)
 {
     const struct gen_instance *instance = &w->instances[service][node];
-    uint32_t faults = w->now.instances[service][node];
+    uint64_t faults = w->now.instances[service][node];
     if (!gen_has(instance->definitions, definition))
         return OCF_STOPPED;
     if (gen_has(faults, ON_HANG))

@@ -34,7 +34,7 @@ void gen_world_changed(struct gen_world *w)
 static void add_fault(struct gen_conditions *c, const struct gen_fault *f)
 {
     enum gen_target target = gen_event_types[f->kind].target;
-    uint32_t bit = GEN_BIT(f->kind);
+    uint64_t bit = GEN_EVENT_BIT(f->kind);
     if (target == AT_INSTANCE || target == AT_STANDBY)
         c->instances[f->service][f->node] |= bit;
     else if (target == AT_NODE)
@@ -46,17 +46,17 @@ static void add_fault(struct gen_conditions *c, const struct gen_fault *f)
     c->cluster |= bit;
     for (int32_t m = 0; m < GEN_MACHINES && target == AT_SITE; m++)
         if (gen_site_of(m) == gen_site_of(f->node))
-            c->machines[m] |= f->kind == ON_SITE_POWER ? GEN_BIT(ON_POWER) : bit;
+            c->machines[m] |= f->kind == ON_SITE_POWER ? GEN_EVENT_BIT(ON_POWER) : bit;
 }
 
 static bool is_awake(const struct gen_conditions *c, int32_t machine)
 {
-    return (c->machines[machine] & (GEN_BIT(ON_POWER) | GEN_BIT(ON_FREEZE))) == 0;
+    return (c->machines[machine] & (GEN_EVENT_BIT(ON_POWER) | GEN_EVENT_BIT(ON_FREEZE))) == 0;
 }
 
 static bool are_linked(const struct gen_conditions *c, int32_t a, int32_t b)
 {
-    uint32_t faults = c->machines[a] | c->machines[b];
+    uint64_t faults = c->machines[a] | c->machines[b];
     if (!is_awake(c, a) || !is_awake(c, b))
         return false;
     return a == b || (!gen_has(faults, ON_CABLE) && !gen_has(c->cluster, ON_FILTER) &&
@@ -153,8 +153,8 @@ void gen_world_cure(struct gen_world *w, enum gen_event_kind kind, int32_t servi
         if (w->faults[i].kind == kind && w->faults[i].service == service &&
             w->faults[i].node == node)
             remove_fault(w, i);
-    w->now.instances[service][node] &= ~GEN_BIT(kind);
-    w->lasting.instances[service][node] &= ~GEN_BIT(kind);
+    w->now.instances[service][node] &= ~GEN_EVENT_BIT(kind);
+    w->lasting.instances[service][node] &= ~GEN_EVENT_BIT(kind);
 }
 
 void gen_world_repair(struct gen_world *w)
@@ -169,7 +169,7 @@ static void run_wardens(struct gen_world *w)
     for (int32_t s = 0; s < GEN_SERVICES; s++)
         for (int32_t n = 0; n < w->in.nodes && w->role_address[s] != GEN_NONE; n++) {
             struct gen_instance *instance = &w->instances[s][n];
-            uint32_t stop_faults = GEN_BIT(ON_STOP_FAILS) | GEN_BIT(ON_STOP_HANGS);
+            uint64_t stop_faults = GEN_EVENT_BIT(ON_STOP_FAILS) | GEN_EVENT_BIT(ON_STOP_HANGS);
             if (instance->warden_ms > w->now_ms)
                 continue;
             instance->warden_ms = GEN_NEVER;

@@ -21,8 +21,8 @@ struct gen_fault {
 };
 
 struct gen_conditions { /* These are the faults by object, as bits of their kinds. */
-    uint32_t cluster, machines[GEN_MACHINES], controllers[GEN_CONTROLLERS];
-    uint32_t instances[GEN_SERVICES][GEN_NODES];
+    uint64_t cluster, machines[GEN_MACHINES], controllers[GEN_CONTROLLERS];
+    uint64_t instances[GEN_SERVICES][GEN_NODES];
     uint32_t links[GEN_MACHINES];      /* Each machine exchanges packets with these. */
     uint32_t reached[GEN_CONTROLLERS]; /* Each controller can log in to these nodes. */
     uint32_t blind[GEN_CONTROLLERS];   /* Its packets to these nodes are lost. */
@@ -115,9 +115,9 @@ struct gen_world {
     int64_t written_ms; /* Clients have written up to this time. */
 };
 
-static inline bool gen_has(uint32_t bits, int32_t number)
+static inline bool gen_has(uint64_t bits, int32_t number)
 {
-    return number >= 0 && (bits & GEN_BIT(number)) != 0;
+    return number >= 0 && (bits >> number & 1) != 0;
 }
 
 static inline bool gen_runs(const struct gen_world *w, int32_t service, int32_t node)
