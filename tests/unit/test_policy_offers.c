@@ -708,9 +708,10 @@ static void answer_survey(uint32_t from, const char *digest)
 }
 
 /* The other controllers have other files. NULL expects that the file is proposed. */
-static void check_reload(const char *services, const char *refusal)
+#define check_reload(...) check_offer(RELOAD, __VA_ARGS__)
+static void check_offer(enum occasion occasion, const char *services, const char *refusal)
 {
-    offer_file(RELOAD, services);
+    offer_file(occasion, services);
     answer_survey(OTHER, "other");
     answer_survey(THIRD, "other");
     if (refusal != NULL)
@@ -818,11 +819,10 @@ TEST(test_a_restored_file_is_as_old_as_the_policy_that_it_resembles, .rows = 2)
 {
     found_cluster(PLAIN);
     apply_elsewhere(PLAIN DB);
+    apply_elsewhere(PLAIN DB MAIL);
+    apply_elsewhere(PLAIN DB);
     offer_file(COMPARISON, PLAIN DB);
-    offer_file(APPLY, _i == 0 ? PLAIN : EDITED);
-    answer_survey(OTHER, "other");
-    answer_survey(THIRD, "other");
-    check_refused("would remove services.db", written);
+    check_offer(APPLY, _i == 0 ? PLAIN : EDITED, "would remove services.db: it looks like a");
 }
 
 TEST(test_a_file_does_not_remove_what_a_rollback_has_restored, .rows = 2)

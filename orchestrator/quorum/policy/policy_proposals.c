@@ -326,11 +326,19 @@ static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *off
         offer->overwrite ? NULL : undone_changes_find(&q->machine, &search, changes);
     if (undone == NULL)
         return false;
-    text_format(text, ERR_TEXT_SIZE,
-                "the file would %s: it is older than policy %llu (by %s); copy the current files "
-                "here, also those in conf.d, reload, and repeat your edit; to undo these changes "
-                "on purpose, run 'ephorctl config apply --overwrite'",
-                changes, (unsigned long long)undone->index, undone->author);
+    if (undone - q->machine.history.policies <= search.base)
+        text_format(text, ERR_TEXT_SIZE,
+                    "the file would %s: it looks like a backup from before policy %llu (by %s); if "
+                    "it is one, copy the current files here, also those in conf.d; if you mean "
+                    "this edit, run 'ephorctl config apply --overwrite'",
+                    changes, (unsigned long long)undone->index, undone->author);
+    else
+        text_format(
+            text, ERR_TEXT_SIZE,
+            "the file would %s: it is older than policy %llu (by %s); copy the current files "
+            "here, also those in conf.d, reload, and repeat your edit; to undo these changes "
+            "on purpose, run 'ephorctl config apply --overwrite'",
+            changes, (unsigned long long)undone->index, undone->author);
     return true;
 }
 

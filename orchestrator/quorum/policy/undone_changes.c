@@ -196,8 +196,7 @@ static void count_change(void *data, const struct policy_change *change)
     ++*(size_t *)data;
 }
 
-/* Going back, an old file becomes ever more like the policies, and an edit of a current one less.
- * The search ends there, so that a usual reload compares only one more policy. */
+/* Of several, this returns the newest. HISTORY_BYTES_MAX limits the work. */
 static int32_t find_most_alike(const struct history *history, const ProtobufCBinaryData *file,
                                size_t changes)
 {
@@ -207,11 +206,10 @@ static int32_t find_most_alike(const struct history *history, const ProtobufCBin
             policy_sections(&history->policies[i].shared->bytes).proposed;
         size_t count = 0;
         policy_diff_bytes(&bytes, file, count_change, &count);
-        if (count > changes)
-            break;
-        if (count < changes)
+        if (count < changes) {
             best = i;
-        changes = count;
+            changes = count;
+        }
     }
     return best;
 }
