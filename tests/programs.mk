@@ -132,6 +132,7 @@ FAST_UNITS = \
 	test_policy_forms \
 	test_policy_offers \
 	test_policy_walk \
+	test_orderly_stop \
 	test_presence \
 	test_privileges \
 	test_process_stop \
@@ -442,6 +443,7 @@ test_policy_offers_SOURCES = tests/unit/test_policy_offers.c
 test_policy_offers_CFLAGS = $(WITH_LITERALS)
 test_policy_walk_SOURCES = tests/unit/test_policy_walk.c
 test_postgres_SOURCES = tests/unit/test_postgres.c
+test_orderly_stop_SOURCES = tests/unit/test_orderly_stop.c
 test_presence_SOURCES = tests/unit/test_presence.c
 test_privileges_SOURCES = tests/unit/test_privileges.c
 test_process_stop_SOURCES = tests/supervisor/test_process_stop.c

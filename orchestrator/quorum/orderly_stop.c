@@ -13,12 +13,14 @@ enum { RESIGN_MAX_MS = 2500 };
 struct others { /* the members that vote, including witnesses, without this controller */
     uint32_t count, linked;
     uint32_t staying, able; /* linked and not stopping; of these, the ones that can lead */
+    uint32_t unconfirmed;   /* Of those, so many have not reported to the present leader. */
 };
 
 static struct others count_others(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
-    struct others others = {0, 0, 0, 0};
+    struct others others = {0};
+    bool is_leader_logged = q->machine.core->leader == cluster_seat_of(q, q->leader);
     for (size_t i = 0; i < m->n_members; i++) {
         const Ephor__ClusterMember *member = m->members[i];
         uint32_t seat = cluster_seat_of(q, member->id);
@@ -33,6 +35,8 @@ static struct others count_others(const struct quorum *q)
         others.linked++;
         others.staying += stays;
         others.able += stays && can_lead;
+        others.unconfirmed +=
+            stays && can_lead && (c->presence == PRESENCE_UNCONFIRMED || !is_leader_logged);
     }
     return others;
 }
@@ -122,6 +126,9 @@ static bool is_prepared(struct quorum *q)
     bool is_pair = roster_is_pair_for(engine_members(q->engine), q->controller) && others.able == 1;
     if (!is_pair && (others.staying < needed || others.able == 0))
         stop->lease_ms = stop->configured_lease_ms;
+    /* The link to a leader that was lost a moment ago still looks open. */
+    if (!is_pair && others.staying - others.unconfirmed < needed)
+        return false;
     /* Of controllers that stop together, the later one in the log sees the earlier one. */
     return stop->lease_ms == 0 && own->is_stopping && own->run == q->proposals.run;
 }
