@@ -10,6 +10,7 @@
 
 #include "orchestrator/core/effects.h"
 #include "orchestrator/core/fact.h"
+#include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/node_set.h"
 #include "orchestrator/core/objects.h"

@@ -10,6 +10,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/limits.h \
 	orchestrator/core/step.c \
 	orchestrator/core/words.c orchestrator/core/words.h \
+	orchestrator/core/ledger/standing.h \
 	orchestrator/core/addresses/cutover.c orchestrator/core/addresses/cutover.h \
 	orchestrator/core/addresses/cutover_request.c orchestrator/core/addresses/cutover_state.h \
 	orchestrator/core/addresses/foreign_address.c orchestrator/core/addresses/foreign_address.h \

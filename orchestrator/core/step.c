@@ -226,7 +226,7 @@ static bool refuses_frozen(const struct core *core, const struct service *s,
 {
     const struct node *from =
         s->active == NONE ? NULL : core_node(core, core_member(core, s->active)->node);
-    if (from != NULL && from->frozen[0] != '\0' && from->reach != REACH_DOWN) {
+    if (from != NULL && from->frozen[0] != '\0' && !node_is_unreachable(from)) {
         journal_reply(effects, false, "%s is frozen by a file 'freeze' there (%s): remove it first",
                       from->name, from->frozen);
         return true;

@@ -169,7 +169,7 @@ static enum diagnosis_kind kind_of_ground(const struct core *core, int32_t node,
 /* If all its checks run over SSH, only the fencing shows that more than the login has failed. */
 static bool is_switched_off(const struct node *node, const struct ground *g)
 {
-    return node->fence == FENCE_DONE && node->reach == REACH_DOWN && g->hear == 0 && g->ssh_up == 0;
+    return node_is_off(node) && node_is_unreachable(node) && g->hear == 0 && g->ssh_up == 0;
 }
 
 /* Nobody works on a node without members: a switch, say. */

@@ -7,7 +7,7 @@ static bool is_locked_out(const struct core *core, int32_t i)
 {
     const struct node *node = core_node(core, i);
     struct ground g = survey_ground(core, i);
-    return node->reach == REACH_DOWN && node->keeping != KEEPING_YES && g.hear != 0 &&
+    return node_is_unreachable(node) && node->keeping != KEEPING_YES && g.hear != 0 &&
            (g.lose | g.part) == 0;
 }
 
@@ -23,7 +23,7 @@ static int32_t find_locked_out(const struct core *core, const struct check *chec
     const struct service *s = core_service(core, vip->service);
     for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
         int32_t node = core_member(core, m)->node;
-        if (core_node(core, node)->reach != REACH_DOWN)
+        if (!node_is_unreachable(core_node(core, node)))
             return NONE;
         if (found == NONE && is_locked_out(core, node))
             found = node;

@@ -13,7 +13,7 @@ static bool is_down(const struct core *core, int32_t i)
     struct health health = health_of_node(core, i);
     if (health.serving != SERVING_NO)
         return outage_is_open(&core_node(core, i)->outage) &&
-               (core_node(core, i)->fence == FENCE_DONE || health_awaits_results(core, i));
+               (node_is_off(core_node(core, i)) || health_awaits_results(core, i));
     return health_is_silent(core, i) ||
            (health.check != NONE && !diagnose_is_measured(core, health.check));
 }

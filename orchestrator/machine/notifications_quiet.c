@@ -122,7 +122,7 @@ int64_t object_since_ms(const struct core *core, const struct object *o)
         return 0;
     const struct node *node = core_node(core, o->node);
     return node->verdict != STATE_OK   ? node->since_ms
-           : node->reach == REACH_DOWN ? node->reach_since_ms
+           : node_is_unreachable(node) ? node->reach_since_ms
                                        : 0;
 }
 
@@ -139,8 +139,8 @@ static enum state state_of_service(const struct core *core, int32_t i)
 static enum state state_of_node(const struct core *core, int32_t i)
 {
     const struct node *node = core_node(core, i);
-    bool is_lame = node->fence != FENCE_IDLE || node->frozen[0] != '\0' ||
-                   (node->reach == REACH_DOWN && survey_has_member(core, i));
+    bool is_lame = node_is_condemned(node) || node->frozen[0] != '\0' ||
+                   (node_is_unreachable(node) && survey_has_member(core, i));
     return node->verdict == STATE_OK && is_lame ? STATE_WARNING : (enum state)node->verdict;
 }
 

@@ -246,7 +246,7 @@ static bool is_beyond_stop(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     return s->active != NONE &&
-           core_node(core, core_member(core, s->active)->node)->reach == REACH_DOWN &&
+           node_is_unreachable(core_node(core, core_member(core, s->active)->node)) &&
            (service_has_stop(s) || decide_is_stuck(core, service));
 }
 

@@ -37,9 +37,9 @@ static bool has_gone_down(const struct core *core, int32_t service, int64_t sinc
 
 static bool is_unreachable(const struct node *node, char why[LINE_SIZE])
 {
-    return (node->reach != REACH_UP || node->boot == 0) &&
+    return (!node_is_reached(node) || node->boot == 0) &&
            roll_because(why, "%s is unreachable over SSH: %s", node->name,
-                        node->reach == REACH_DOWN ? node->reach_text : "not reached yet");
+                        node_is_unreachable(node) ? node->reach_text : "not reached yet");
 }
 
 /* ---------------------------------------------------------------- the quorum */

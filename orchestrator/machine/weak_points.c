@@ -118,7 +118,7 @@ static bool blame_node(const struct core *core, const struct vip *vip, int32_t i
                        char reason[LINE_SIZE])
 {
     const struct node *node = core_node(core, i);
-    if (node->reach == REACH_DOWN && is_needed(vip, i))
+    if (node_is_unreachable(node) && is_needed(vip, i))
         text_format(reason, LINE_SIZE, _("%s is unreachable"), node->name);
     else if (node->promising < PROMISING_UNTESTED)
         text_format(reason, LINE_SIZE, _("%s does not run a current ephor-node"), node->name);

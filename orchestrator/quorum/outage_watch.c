@@ -51,7 +51,7 @@ static void add_node(const struct machine *machine, int32_t node, struct host_li
 static bool is_stranded(const struct core *core, const struct vip *vip)
 {
     if (vip->holder != NONE)
-        return core_node(core, vip->holder)->reach == REACH_DOWN;
+        return node_is_unreachable(core_node(core, vip->holder));
     const struct service *s = vip->service == NONE ? NULL : core_service(core, vip->service);
     return s != NULL && !s->is_observed && !s->is_spread && s->active == NONE;
 }

@@ -68,8 +68,7 @@ static enum failure_setting obstacle_of(const struct core *core, int32_t member)
         return BLAME_PAUSE;
     if (node->in_maintenance)
         return BLAME_MAINTENANCE;
-    if (node->verdict == STATE_CRITICAL ||
-        (verdict_needs_reach(core, s) && node->reach != REACH_UP))
+    if (node->verdict == STATE_CRITICAL || (verdict_needs_reach(core, s) && !node_is_reached(node)))
         return BLAME_STANDBY;
     if (core_member_more(core, m)->unready[0] != '\0')
         return BLAME_READINESS;
@@ -158,7 +157,7 @@ static bool is_unnoticed(const struct failure_world *w, const struct service *s)
     const struct core *core = w->simulation.core;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        bool is_lease_over = core_node(core, m->node)->reach == REACH_DOWN && s->vips != NONE;
+        bool is_lease_over = node_is_unreachable(core_node(core, m->node)) && s->vips != NONE;
         if (core_is_active(core, i) && failure_world_is_hit(w, i) && m->verdict != STATE_CRITICAL &&
             !is_lease_over && s->phase == PHASE_STEADY)
             return true;
@@ -168,7 +167,7 @@ static bool is_unnoticed(const struct failure_world *w, const struct service *s)
 
 static bool is_checked_only_on_lost_node(const struct core *core, const struct service *s)
 {
-    if (s->active == NONE || core_node_of(core, s->active)->reach != REACH_DOWN)
+    if (s->active == NONE || !node_is_unreachable(core_node_of(core, s->active)))
         return false;
     int32_t first = core_member(core, s->active)->checks;
     for (int32_t i = first; i != NONE; i = core_check(core, i)->next)
@@ -271,7 +270,7 @@ static void blame_mode(const struct failure_world *w, const struct service *s,
             continue;
         bool could_take_over = !s->is_spread && m->verdict != STATE_CRITICAL;
         has_node = true;
-        could_act |= !node->is_seen_only && node->reach != REACH_DOWN &&
+        could_act |= !node->is_seen_only && !node_is_unreachable(node) &&
                      (could_take_over || s->can_restart || service_has_start(s));
     }
     blame(o, RULE_OBSERVE, could_act ? BLAME_MODE : BLAME_OBSERVED,

@@ -46,7 +46,7 @@ static bool is_cut_off(const struct failure_world *w, int32_t i, int depth)
 
 static bool is_node_lost(const struct failure_world *w, int32_t node)
 {
-    return core_node(w->simulation.core, node)->fence == FENCE_DONE || is_cut_off(w, node, 0);
+    return node_is_off(core_node(w->simulation.core, node)) || is_cut_off(w, node, 0);
 }
 
 bool failure_world_is_hit(const struct failure_world *w, int32_t member)
@@ -97,7 +97,7 @@ bool failure_world_renews(const struct failure_world *w, const struct vip *vip)
     uint32_t lost = w->quorum_lost_by == 0 ? 0 : find_lost_half(w);
     bool is_kept = lost != 0 && !core->controllers[lost - 1].lacks_gateway;
     if ((w->quorum_lost_by == 0 || is_kept) && vip->holder != NONE &&
-        core_node(core, vip->holder)->reach != REACH_DOWN)
+        !node_is_unreachable(core_node(core, vip->holder)))
         return true;
     for (uint8_t i = 0; i < vip->partner_count; i++)
         if (is_node_lost(w, vip->partners[i]))
@@ -171,7 +171,7 @@ static bool is_only_cut_off(const struct failure_world *w, const struct service 
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct node *node = core_node_of(core, i);
         if ((w->unreached_sites & ~w->failed_sites & site_bit(node->site)) == 0 ||
-            node->fence == FENCE_DONE || has_failed(w, FAILURE_MEMBER, i) ||
+            node_is_off(node) || has_failed(w, FAILURE_MEMBER, i) ||
             has_failed(w, FAILURE_NODE, core_member(core, i)->node))
             return false;
     }

@@ -131,7 +131,7 @@ static bool is_assumed(const struct simulation *p, enum forecast_kind kind, int3
 static bool is_silent(const struct simulation *p, int32_t node)
 {
     return is_assumed(p, FORECAST_DOWN, NONE, node) ||
-           core_node(p->core, node)->reach == REACH_DOWN;
+           node_is_unreachable(core_node(p->core, node));
 }
 
 /* The leader does it, not the node. */
@@ -145,7 +145,7 @@ static int64_t lease_end_ms(const struct simulation *p, const struct order *orde
 {
     const struct node *node = core_node(p->core, order->node);
     bool is_new = is_assumed(p, FORECAST_DOWN, NONE, order->node) &&
-                  (node->reach != REACH_DOWN || node->reach_since_ms > p->start_ms);
+                  (!node_is_unreachable(node) || node->reach_since_ms > p->start_ms);
     int64_t since_ms = is_new ? p->start_ms : node->reach_since_ms;
     return since_ms + core_vip(p->core, order->vip)->wait_ms;
 }

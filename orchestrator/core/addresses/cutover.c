@@ -69,11 +69,11 @@ static void note_member(const struct core *core, const struct cutover *c, const 
     int32_t member = core_service(core, vip->service)->member_first + place;
     const struct node *node = core_node_of(core, member);
     bool has[SIGN_COUNT], is_active = core_member(core, member)->node == c->node;
-    if (node->fence == FENCE_DONE)
+    if (node_is_off(node))
         return;
     for (int i = 0; i < SIGN_COUNT; i++)
         has[i] = (vip->signs[i] >> place & 1) != 0;
-    if (!has[SIGN_DONE] || node->reach == REACH_DOWN)
+    if (!has[SIGN_DONE] || node_is_unreachable(node))
         r->silent = node->name;
     if (has[SIGN_RUNNING] && (r->running == NULL || !is_active))
         r->running = node->name;
@@ -113,7 +113,7 @@ static bool find_obstacle(const struct core *core, const struct cutover *c, cons
 {
     const struct node *node = core_node(core, c->node);
     bool doubts = !c->is_declared;
-    const char *silent = node->reach == REACH_DOWN ? node->name : doubts ? r->silent : NULL;
+    const char *silent = node_is_unreachable(node) ? node->name : doubts ? r->silent : NULL;
     if (silent != NULL)
         text_format(text, LINE_SIZE,
                     _("waiting for %s; if it is off, run 'ephorctl fence %s --done'"), silent,
@@ -158,7 +158,7 @@ bool cutover_decides(const struct core *core, int32_t service, struct rule_trace
         return false;
     struct reports r = collect_reports(core, c);
     bool may_wait = c->stage == CUTOVER_PINNED ||
-                    (c->stage > CUTOVER_PINNED && core_node(core, c->node)->reach == REACH_DOWN);
+                    (c->stage > CUTOVER_PINNED && node_is_unreachable(core_node(core, c->node)));
     if (!may_wait || !find_obstacle(core, c, &r, text))
         text_copy(text, sizeof(text), _("waiting for the nodes to confirm the next step"));
     rule_decide(d, trace, RULE_CUTOVER, "%s", text);
@@ -236,7 +236,7 @@ static void cancel(struct core *core, const struct cutover *c, const char *node,
 static bool advance_preparing(struct core *core, const struct cutover *c, const struct reports *r,
                               struct effects *effects)
 {
-    bool is_lost = c->node != NONE && core_node(core, c->node)->reach == REACH_DOWN;
+    bool is_lost = c->node != NONE && node_is_unreachable(core_node(core, c->node));
     bool is_vacant = !r->has_any && (r->lacking != NULL || c->node == NONE);
     if (r->silent != NULL && !is_lost && core->at_ms < c->changed_ms + ANSWER_MS)
         return false;
@@ -317,7 +317,7 @@ bool cutover_advance(struct core *core, int32_t service, struct effects *effects
         core_member(core, s->member_first + i)->wake_ms = NEVER_MS;
     if (c.stage < CUTOVER_PINNED)
         return advance_preparing(core, &c, &r, effects);
-    if (core_node(core, c.node)->fence == FENCE_DONE) {
+    if (node_is_off(core_node(core, c.node))) {
         bool has_rival =
             c.is_return || c.stage == CUTOVER_UNPINNING || (r.running != NULL && !c.is_declared);
         end_leases(core, &c, effects);

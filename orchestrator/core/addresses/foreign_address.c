@@ -10,7 +10,7 @@ static bool works_there(const struct core *core, const struct service *s)
 {
     const struct member *m = core_member(core, s->from);
     bool is_planned = s->cause != RULE_MOVE && s->cause != RULE_OUT_OF_REACH;
-    return core_node(core, m->node)->reach == REACH_UP && (s->target == NONE || is_planned) &&
+    return node_is_reached(core_node(core, m->node)) && (s->target == NONE || is_planned) &&
            s->cause != RULE_DENIED && s->cause != RULE_ORDERED && s->cause != RULE_RESTART_FIRST &&
            (s->run == RUN_ACTIVE || m->verdict == STATE_OK || m->verdict == STATE_WARNING);
 }

@@ -22,8 +22,8 @@ static bool is_checked_by_service(const struct core *core, const struct member *
 static bool is_dead(const struct core *core, const struct member *m)
 {
     const struct node *node = core_node(core, m->node);
-    return node->reach == REACH_DOWN &&
-           (node->verdict == STATE_CRITICAL || node->fence == FENCE_DONE ||
+    return node_is_unreachable(node) &&
+           (node->verdict == STATE_CRITICAL || node_is_off(node) ||
             (m->verdict == STATE_CRITICAL && is_checked_by_service(core, m)));
 }
 
@@ -131,7 +131,7 @@ static bool are_used(const struct vip *vip)
 static bool are_reachable(const struct core *core, const struct vip *vip)
 {
     for (uint8_t i = 0; i < vip->partner_count; i++)
-        if (core_node(core, vip->partners[i])->reach == REACH_DOWN)
+        if (node_is_unreachable(core_node(core, vip->partners[i])))
             return false;
     return true;
 }
@@ -175,7 +175,7 @@ bool partners_would_keep(const struct core *core, const struct vip *vip)
     if (!are_used(vip) || (vip->phase != VIP_HELD && vip->phase != VIP_GRANTED))
         return false;
     const struct node *holder = core_node(core, vip->holder);
-    if (holder->reach == REACH_DOWN)
+    if (node_is_unreachable(holder))
         return partners_keep(core, vip);
     return are_reachable(core, vip) && holder->promising != PROMISING_BLOCKED;
 }
@@ -233,6 +233,6 @@ void partners_apply_reach(struct core *core, int32_t node, uint32_t seat, const 
         n->hosts_leader = f->reach.is_own_host;
         stale_node(core, node);
     }
-    if (seat == core->leader && f->reach.keeping != KEEPING_UNTOLD && n->reach == REACH_DOWN)
+    if (seat == core->leader && f->reach.keeping != KEEPING_UNTOLD && node_is_unreachable(n))
         set_keeping(core, node, f->reach.keeping, effects);
 }

@@ -74,7 +74,7 @@ static uint32_t lease_for(const struct core *core, const struct vip *vip, bool g
 bool vip_awaits_stop_lease(const struct core *core, const struct vip *vip, uint32_t lease_ms)
 {
     if ((vip->phase != VIP_HELD && vip->phase != VIP_GRANTED) || vip->granted_lease_ms == 0 ||
-        vip->denied_ms != 0 || core_node(core, vip->holder)->reach != REACH_UP)
+        vip->denied_ms != 0 || !node_is_reached(core_node(core, vip->holder)))
         return false;
     return vip->phase != VIP_HELD ||
            (vip->granted_lease_ms < lease_ms && !shutdown_has_begun(core_node(core, vip->holder)));
@@ -123,7 +123,7 @@ bool vip_wants_regrant(const struct core *core, const struct vip *vip)
     if (vip->phase != VIP_GRANTED && vip->phase != VIP_HELD)
         return false;
     bool guards = vip_would_guard(core, vip, vip->holder);
-    return core_node(core, vip->holder)->reach == REACH_UP &&
+    return node_is_reached(core_node(core, vip->holder)) &&
            (guards != vip->is_guarded || vip->granted_lease_ms != lease_for(core, vip, guards) ||
             partners_want_regrant(core, vip));
 }
@@ -276,7 +276,7 @@ void vip_release(struct core *core, struct vip *vip, struct effects *effects)
     vip_set(core, vip, VIP_RELEASING);
     journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s has to be released by %s",
                 vip->address, core_node(core, vip->holder)->name);
-    if (core_node(core, vip->holder)->fence == FENCE_DONE)
+    if (node_is_off(core_node(core, vip->holder)))
         vip_freed(core, vip, "is off", effects);
 }
 
@@ -305,10 +305,10 @@ int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)
         vip->service == NONE || core_service(core, vip->service)->is_observed)
         return NEVER_MS;
     const struct node *node = core_node(core, vip->holder);
-    if (core->rules >= RULES_ALONE && node->fence == FENCE_DONE)
+    if (core->rules >= RULES_ALONE && node_is_off(node))
         return node->reach_since_ms;
     int64_t patience_ms = vip_patience_ms(core, vip);
-    if (node->reach != REACH_DOWN || patience_ms == NEVER_MS)
+    if (!node_is_unreachable(node) || patience_ms == NEVER_MS)
         return NEVER_MS;
     return node->reach_since_ms +
            (patience_ms > vip->granted_lease_ms ? patience_ms : vip->granted_lease_ms);

@@ -13,7 +13,7 @@ bool core_is_idle(const struct core *core, int32_t member)
     const struct node *node = core_node(core, m->node);
     return s->run == RUN_ACTIVE && s->active != NONE && s->active != member &&
            s->phase == PHASE_STEADY && m->verdict == STATE_CRITICAL &&
-           node->verdict != STATE_CRITICAL && node->reach != REACH_DOWN;
+           node->verdict != STATE_CRITICAL && !node_is_unreachable(node);
 }
 
 bool core_is_active(const struct core *core, int32_t member)

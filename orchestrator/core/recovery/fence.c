@@ -22,7 +22,7 @@
 bool fence_can(const struct core *core, int32_t i)
 {
     const struct node *node = core_node(core, i);
-    return node->fence == FENCE_DONE || node->fence_timeout_ms > 0;
+    return node_is_off(node) || node->fence_timeout_ms > 0;
 }
 
 static bool may_be_spared(const struct service *s)
@@ -34,8 +34,7 @@ static bool may_be_spared(const struct service *s)
 /* Rule 31: may this service not have a node switched off that is hidden behind its parents? */
 static bool is_spared(const struct core *core, int32_t i, const struct service *s)
 {
-    return may_be_spared(s) && common_cause_is_hidden(core, i) &&
-           core_node(core, i)->fence != FENCE_DONE;
+    return may_be_spared(s) && common_cause_is_hidden(core, i) && !node_is_off(core_node(core, i));
 }
 
 static void settle_hidden(const struct core *core, int32_t i, const char *why,
@@ -74,7 +73,7 @@ bool fence_has_cause(const struct core *core, const struct service *s)
     bool is_failure =
         (s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH) && s->target != s->from;
     return is_failure || dependency_follows_failover(core, s) ||
-           core_node(core, core_member(core, s->from)->node)->reach != REACH_UP;
+           !node_is_reached(core_node(core, core_member(core, s->from)->node));
 }
 
 bool fence_is_worth(const struct core *core, const struct service *s)
@@ -89,7 +88,7 @@ static bool is_withheld(const struct core *core, int32_t node, const struct vip 
                         struct fence_wish *wish)
 {
     if (vip->holder != node || vip->phase != VIP_RELEASING || !vip_is_strict(core, vip) ||
-        core_node(core, node)->reach == REACH_UP)
+        node_is_reached(core_node(core, node)))
         return false;
     wish->since_ms = vip->since_ms;
     text_format(wish->why, LINE_SIZE, _("it may still answer for %s"), vip->address);
@@ -198,7 +197,7 @@ const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZ
 static uint32_t reached_by(const struct core *core, const struct node *node)
 {
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
-        if (node->reach != REACH_UP && node->reach_by[seat - 1] == REACH_UP &&
+        if (!node_is_reached(node) && node->reach_by[seat - 1] == REACH_UP &&
             seat != core->leader && core->controllers[seat - 1].votes && core_sees(core, seat))
             return seat;
     return 0;
@@ -235,7 +234,7 @@ static bool is_to_be_known(const struct core *core, int32_t i, const struct fenc
                            struct rule_trace *trace, struct decision *d)
 {
     const struct node *node = core_node(core, i);
-    int64_t known_ms = node->reach == REACH_UP ? 0 : common_cause_known_ms(core, i);
+    int64_t known_ms = node_is_reached(node) ? 0 : common_cause_known_ms(core, i);
     char wait[32];
     if (!wish->may_wait || core->at_ms >= known_ms)
         return false;
@@ -261,7 +260,7 @@ static bool is_too_soon(const struct core *core, int32_t i, const struct fence_w
     int64_t budget_ms =
         budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms, core->fences_max);
     int64_t after_ms =
-        (node->reach == REACH_UP ? wish->since_ms : node->reach_since_ms) + core->fence_after_ms;
+        (node_is_reached(node) ? wish->since_ms : node->reach_since_ms) + core->fence_after_ms;
     char wait[32];
     if (core->at_ms < after_ms) {
         rule_wake(d, after_ms);
@@ -308,7 +307,7 @@ void fence_decide(const struct core *core, int32_t i, struct rule_trace *trace, 
     const struct node *node = core_node(core, i);
     struct fence_wish wish = {.service = NONE, .why = ""};
     *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
-    if (node->fence == FENCE_RUNNING || node->fence == FENCE_DONE) {
+    if (node_is_being_fenced(node) || node_is_off(node)) {
         rule_decide(d, trace, RULE_FENCE, "%s: %s", node->name,
                     fence_help((enum fence)node->fence));
         return;
@@ -378,7 +377,7 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
     text_copy(node->fence_text, sizeof(node->fence_text), how);
     fence_set(node, FENCE_DONE, core->at_ms);
     parting_note_fence(core, true);
-    if (node->reach != REACH_DOWN)
+    if (!node_is_unreachable(node))
         node->reach_since_ms = core->at_ms;
     node->reach = REACH_DOWN;
     core->is_many_stale = true; /* it may be hidden now */
@@ -463,7 +462,7 @@ static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct eff
 /* One without devices is looked at only to tell that it would have to be off. */
 static bool is_to_be_looked_at(const struct node *node)
 {
-    return node->fence_timeout_ms > 0 || node->fence != FENCE_IDLE || node->reach == REACH_DOWN ||
+    return node->fence_timeout_ms > 0 || node->fence != FENCE_IDLE || node_is_unreachable(node) ||
            node->fence_rule != RULE_NONE;
 }
 
@@ -492,7 +491,7 @@ int64_t fence_next_ms(const struct core *core)
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++) {
         const struct node *node = core_node(core, i);
         bool has_end =
-            node->fence != FENCE_DONE && (node->fence != FENCE_IDLE || node->fence_timeout_ms > 0);
+            !node_is_off(node) && (node->fence != FENCE_IDLE || node->fence_timeout_ms > 0);
         if (has_end && node->fence_ms < next_ms)
             next_ms = node->fence_ms;
     }
@@ -505,7 +504,7 @@ bool fence_outcome(struct core *core, const struct fact *f, struct effects *effe
 {
     int32_t i = core_find_node(core, f->outcome.node);
     struct node *node = i == NONE ? NULL : core_node(core, i);
-    if (node == NULL || node->fence != FENCE_RUNNING || node->fence_order != f->outcome.order)
+    if (node == NULL || !node_is_being_fenced(node) || node->fence_order != f->outcome.order)
         return false;
     core->is_fence_stale = true;
     if (f->outcome.result == RESULT_DONE)
@@ -525,7 +524,7 @@ void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct 
     /* A controller that has lost the node, or whose report is late, may name an earlier boot. */
     bool is_old = core->rules >= RULES_ALONE && (!f->reach.reachable || boot == node->former_boot);
     bool is_new = node->boot != 0 && node->boot != boot && !is_old;
-    if (node->fence == FENCE_RUNNING && is_new)
+    if (node_is_being_fenced(node) && is_new)
         end_well(core, i, "it has restarted", effects);
     parting_note_boot(core, i, boot, effects);
     if (is_new && core->rules >= RULES_ALONE)
@@ -540,7 +539,7 @@ void fence_came_back(struct core *core, int32_t i, struct effects *effects)
 {
     struct node *node = core_node(core, i);
     core->is_fence_stale = true;
-    if (node->fence != FENCE_DONE)
+    if (!node_is_off(node))
         return;
     fence_set(node, FENCE_IDLE, NEVER_MS);
     stale_node(core, i);
@@ -551,13 +550,13 @@ void fence_came_back(struct core *core, int32_t i, struct effects *effects)
 static const char *refusal_of(const struct node *node, bool is_done, char text[LINE_SIZE])
 {
     text[0] = '\0';
-    if (is_done && node->reach == REACH_UP)
+    if (is_done && node_is_reached(node))
         text_format(text, LINE_SIZE, "%s answers: it is not off", node->name);
     else if (!is_done && node->fence_timeout_ms == 0)
         text_format(text, LINE_SIZE, "%s has no fence devices", node->name);
-    else if (node->fence == FENCE_DONE)
+    else if (node_is_off(node))
         text_format(text, LINE_SIZE, "%s is already off", node->name);
-    else if (!is_done && node->fence == FENCE_RUNNING)
+    else if (!is_done && node_is_being_fenced(node))
         text_format(text, LINE_SIZE, "%s is already being switched off", node->name);
     return text;
 }

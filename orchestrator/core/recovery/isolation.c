@@ -40,7 +40,7 @@ const char *isolation_find_flaw(const struct core *core, int32_t member)
 static bool can_detach(const struct core *core, const struct replication *r, int32_t member)
 {
     return r != NULL && detach_find_flaw(core, r, member) == NULL &&
-           (core_node_of(core, member)->reach != REACH_UP ||
+           (!node_is_reached(core_node_of(core, member)) ||
             replication_replica(core, r, member)->position.role != POSITION_PRIMARY);
 }
 

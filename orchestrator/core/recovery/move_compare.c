@@ -52,7 +52,7 @@ static bool is_outdated(const struct core *core, const struct replication *r,
     int64_t failed_ms = s->since_ms;
     if (m->verdict == STATE_CRITICAL && m->since_ms < failed_ms)
         failed_ms = m->since_ms;
-    if (node->reach == REACH_DOWN && node->reach_since_ms < failed_ms)
+    if (node_is_unreachable(node) && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
     if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&
         r->away_boot != node->boot)
@@ -63,8 +63,7 @@ static bool is_outdated(const struct core *core, const struct replication *r,
 /* Can standbys still receive writes from the old primary? */
 static bool is_source_there(const struct core *core, const struct service *s)
 {
-    return s->from != NONE && core_node_of(core, s->from)->reach == REACH_UP &&
-           core_node_of(core, s->from)->fence != FENCE_DONE;
+    return s->from != NONE && node_is_reached(core_node_of(core, s->from));
 }
 
 /* Is it worth waiting for better positions? What max_lag or an operator allows is not lost without

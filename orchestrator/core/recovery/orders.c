@@ -15,15 +15,14 @@
  * is back: the certainty that it runs nothing and holds nothing must last. */
 static bool may_begin_on(const struct core *core, int32_t node)
 {
-    uint8_t fence = core_node(core, node)->fence;
-    return fence != FENCE_DONE && fence != FENCE_RUNNING;
+    return !node_is_off(core_node(core, node)) && !node_is_being_fenced(core_node(core, node));
 }
 
 /* What it holds may go on until it is off. */
 static bool may_hold(const struct core *core, const struct vip *vip)
 {
     return may_begin_on(core, vip->holder) ||
-           (vip->phase == VIP_HELD && core_node(core, vip->holder)->fence == FENCE_RUNNING);
+           (vip->phase == VIP_HELD && node_is_being_fenced(core_node(core, vip->holder)));
 }
 
 /* That one can make ready meanwhile: it is told to hold nothing before the grant (GRANT-FIRST). */
@@ -173,7 +172,7 @@ static void fence_orders(const struct core *core, core_order_fn *emit, void *dat
 {
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++) {
         const struct node *node = core_node(core, i);
-        if (node->fence != FENCE_RUNNING)
+        if (!node_is_being_fenced(node))
             continue;
         struct order order = {.kind = ORDER_FENCE,
                               .id = node->fence_order,

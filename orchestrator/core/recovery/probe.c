@@ -216,7 +216,7 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
                        (p->monitor == MONITOR_NONE && s->phase != PHASE_STEADY)))
         set_instance(core, member, INSTANCE_MANAGED, effects);
     p->was_down &= !is_managed;
-    if (is_managed || m->step == STEP_STOPPING || core_node(core, m->node)->reach != REACH_UP) {
+    if (is_managed || m->step == STEP_STOPPING || !node_is_reached(core_node(core, m->node))) {
         p->due_ms = p->order != 0 ? core->at_ms : p->due_ms;
         p->order = 0;
         return;

@@ -161,7 +161,7 @@ static bool advance_held(struct core *core, struct vip *vip, struct effects *eff
         vip_grant(core, vip, vip->holder, effects);
     else if (vip->phase == VIP_LOST && vip_put_back_due_ms(core, vip) <= core->at_ms)
         vip_put_back(core, vip, effects);
-    else if (vip->phase == VIP_HELD && node->reach == REACH_UP && !role->is_open &&
+    else if (vip->phase == VIP_HELD && node_is_reached(node) && !role->is_open &&
              is_arming_due(core, vip))
         begin_arming(core, vip);
     else
@@ -174,7 +174,7 @@ static bool can_rest(const struct core *core, const struct service *s, const str
 {
     return s->phase == PHASE_STEADY && vip->phase == VIP_HELD && !vip->role.is_open &&
            vip->role.order >= vip->order && vip->role.arming != ARMING_EXPIRED &&
-           core_node(core, vip->holder)->reach == REACH_UP;
+           node_is_reached(core_node(core, vip->holder));
 }
 
 bool role_lease_advance(struct core *core, const struct service *s, enum role_duty duty,
@@ -200,7 +200,7 @@ bool role_lease_advance(struct core *core, const struct service *s, enum role_du
     }
     if (vip->phase != VIP_FREE)
         return advance_held(core, vip, effects);
-    if (node == NONE || core_node(core, node)->reach != REACH_UP ||
+    if (node == NONE || !node_is_reached(core_node(core, node)) ||
         (s->phase == PHASE_STEADY && duty != ROLE_WANTED) || !vip_address_is_free(core, vip))
         return false;
     forget_arming(vip);
@@ -260,7 +260,7 @@ int64_t role_lease_patience_end_ms(const struct core *core, const struct service
 {
     enum { NOTICED_MS = 1000 };
     const struct node *node = core_node_of(core, s->active);
-    if (s->vips == NONE || node->reach != REACH_DOWN || node->fence == FENCE_DONE ||
+    if (s->vips == NONE || !node_is_unreachable(node) || node_is_off(node) ||
         role_lease_find_flaw(core, s->active) != NULL)
         return 0;
     return node->reach_since_ms + role_lease_of(core, s)->guarded_lease_ms - NOTICED_MS;

@@ -12,8 +12,7 @@ static const struct node *node_of(const struct core *core, const struct member *
 
 static bool can_be_asked(const struct core *core, const struct member *m)
 {
-    const struct node *node = node_of(core, m);
-    return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE;
+    return node_takes_commands(node_of(core, m));
 }
 
 static void set_due(struct core *core, struct member *m, int64_t due_ms)

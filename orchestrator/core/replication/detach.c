@@ -14,8 +14,8 @@ static bool can_be_asked(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
-    return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE &&
-           node->frozen[0] == '\0' && pause_on(core, m->node, m->service) == NULL;
+    return node_takes_commands(node) && node->frozen[0] == '\0' &&
+           pause_on(core, m->node, m->service) == NULL;
 }
 
 static int32_t count_needed(const struct core *core, const struct replication *r)
@@ -70,7 +70,7 @@ bool detach_is_relied_on(const struct core *core, const struct replication *r)
     int32_t primary = replication_primary(core, r);
     return r->detaching == DETACHING_DONE && primary != NONE &&
            core_member_more(core, core_member(core, primary))->unconfirmed_stop_ms != 0 &&
-           core_node_of(core, primary)->fence != FENCE_DONE;
+           !node_is_off(core_node_of(core, primary));
 }
 
 /* ---------------------------------------------------------------- one standby */
@@ -118,7 +118,7 @@ bool detach_advance(struct core *core, int32_t member, struct effects *effects)
     const struct member *m = core_member(core, member);
     if (detach_of(core, m->service) == NULL)
         end_detach(core, member, "the policy has changed", effects);
-    else if (core_node(core, m->node)->reach == REACH_DOWN)
+    else if (node_is_unreachable(core_node(core, m->node)))
         end_detach(core, member, "its node is unreachable", effects);
     else if (core->at_ms >= m->wake_ms)
         end_detach(core, member, "no answer in time", effects);

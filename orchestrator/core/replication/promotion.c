@@ -397,7 +397,7 @@ bool promotion_is_planned(const struct core *core, const struct service *s)
         return false;
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);
-    return m->verdict != STATE_CRITICAL && node->reach == REACH_UP && node->fence != FENCE_DONE &&
+    return m->verdict != STATE_CRITICAL && node_is_reached(node) &&
            !replication_is_read_only(core, m->service);
 }
 

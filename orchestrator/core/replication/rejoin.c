@@ -8,11 +8,6 @@
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
-static bool is_reachable(const struct node *node)
-{
-    return node->reach == REACH_UP && node->fence != FENCE_RUNNING && node->fence != FENCE_DONE;
-}
-
 /* A rejoin may discard data, so the new primary must have been promoted. After an abandoned detach
  * its commits hang, so it need not be reachable over SSH. */
 static bool has_primary(const struct core *core, const struct service *s,
@@ -22,7 +17,7 @@ static bool has_primary(const struct core *core, const struct service *s,
         s->phase == PHASE_STEADY || s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
     return is_promoted && s->active != NONE && !s->is_observed &&
            core_member(core, s->active)->verdict != STATE_CRITICAL &&
-           (is_reachable(core_node_of(core, s->active)) ||
+           (node_takes_commands(core_node_of(core, s->active)) ||
             (replica->link >= LINK_UNKNOWN &&
              core_member(core, s->active)->verdict <= STATE_WARNING));
 }
@@ -41,7 +36,7 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
         (replica->link >= LINK_UNKNOWN || core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS);
     if (r->lost.is_known || data_hold_spares(core, member)) /* It may have the only copy. */
         return false;
-    if (!is_reachable(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
+    if (!node_takes_commands(node) || core_member_more(core, m)->unconfirmed_stop_ms != 0 ||
         decide_is_held(core, m->node, m->service, NULL, &d))
         return false;
     if (node->roll == NODE_ROLL_COMMAND || shutdown_has_begun(node))
@@ -125,7 +120,7 @@ bool rejoin_advance(struct core *core, int32_t member, struct effects *effects)
     const struct replication *r = replication_of(core, m->service);
     if (r == NULL || r->primary == 0)
         end_rejoin(core, member, "the policy has changed", effects);
-    else if (!is_reachable(core_node(core, m->node)))
+    else if (!node_takes_commands(core_node(core, m->node)))
         end_rejoin(core, member, "its node is unreachable", effects);
     else if (core->at_ms >= m->wake_ms)
         end_rejoin(core, member, "no answer in time", effects);

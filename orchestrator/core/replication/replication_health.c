@@ -93,7 +93,7 @@ static void note_absence(const struct core *core, struct replication *r)
 {
     int32_t active = core_service(core, r->service)->active;
     if (active == NONE || !replication_replica(core, r, active)->boots_as_standby ||
-        core_node_of(core, active)->reach != REACH_DOWN || r->away_ms >= r->seen_ms)
+        !node_is_unreachable(core_node_of(core, active)) || r->away_ms >= r->seen_ms)
         return;
     r->away_ms = core->at_ms;
     r->away_boot = core_node_of(core, active)->boot;
@@ -123,7 +123,7 @@ static bool has_lost_standbys(const struct core *core, const struct replication 
     const struct position *own = position_of(core, r, s->active);
     uint32_t left = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        left += i != s->active && (core_node_of(core, i)->reach != REACH_DOWN ||
+        left += i != s->active && (!node_is_unreachable(core_node_of(core, i)) ||
                                    shutdown_has_begun(core_node_of(core, i)));
     return core->rules >= RULES_ALONE && own->role == POSITION_PRIMARY && own->has_confirming &&
            left < replication_count_required(r, own);

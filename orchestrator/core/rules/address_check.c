@@ -157,7 +157,7 @@ static const char *find_obstacle(const struct core *core, const struct vip *vip,
         return _("a service that it needs is down");
     if (vip_is_unseen(core, vip) || vip_is_unpublished(vip))
         return _("the address does not lead to that node alone");
-    if (core_node(core, vip->holder)->reach != REACH_UP &&
+    if (!node_is_reached(core_node(core, vip->holder)) &&
         (service_has_stop(s) || vip_is_strict(core, vip)))
         return _("the node is unreachable over SSH, and is not switched off for this");
     return find_other(core, vip, check) == NONE ? _("no other member is known to be better") : NULL;

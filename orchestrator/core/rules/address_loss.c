@@ -22,12 +22,12 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
     if (patience_ms == 0 && role != NULL && role->role.arming >= ARMING_DONE &&
         !partners_keep(core, role))
         patience_ms = vip_patience_ms(core, role);
-    if (node->fence == FENCE_DONE)
+    if (node_is_off(node))
         return true;
     if (node->keeping >= KEEPING_YES && s->vips != NONE && patience_ms == 0)
         rule_pass(trace, RULE_OUT_OF_REACH, "%s is unreachable, but keeps its addresses",
                   node->name);
-    if (patience_ms == 0 || patience_ms == NEVER_MS || node->reach != REACH_DOWN)
+    if (patience_ms == 0 || patience_ms == NEVER_MS || !node_is_unreachable(node))
         return false;
     if (core->at_ms < node->reach_since_ms + patience_ms) {
         rule_wake(d, node->reach_since_ms + patience_ms);

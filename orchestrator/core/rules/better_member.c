@@ -130,7 +130,7 @@ int32_t better_member_find(const struct core *core, int32_t member, struct rule_
     struct share share = share_of(core, member);
     char text[TEXT_SIZE];
     /* An unreachable node cannot hand over, and is not fenced while it serves. */
-    if (share.proven < LEAVE_PERCENT || core_node_of(core, member)->reach == REACH_DOWN)
+    if (share.proven < LEAVE_PERCENT || node_is_unreachable(core_node_of(core, member)))
         return NONE;
     const struct check *check = core_check(core, share.check);
     int32_t best = find_best(core, member, share.proven, trace);

@@ -29,7 +29,7 @@ void common_cause_note_return(struct core *core, int32_t node)
 bool common_cause_is_hidden(const struct core *core, int32_t node)
 {
     const struct node *n = core_node(core, node);
-    if (n->parents[0] == NONE || n->reach == REACH_UP)
+    if (n->parents[0] == NONE || node_is_reached(n))
         return false;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++)
         if (!common_cause_is_down(core, n->parents[i]))
@@ -50,8 +50,7 @@ static bool is_way_open(const struct core *core, const struct node *node)
 {
     for (int32_t i = 0; i < core_node_count(core); i++) {
         const struct node *other = core_node(core, i);
-        if (other->reach != REACH_UP ||
-            (!core_has_prompt_reach(core, other) && !node->is_monitored))
+        if (!node_is_reached(other) || (!core_has_prompt_reach(core, other) && !node->is_monitored))
             continue;
         bool is_behind = other->parents[0] != NONE;
         for (int p = 0; p < PARENTS_MAX && other->parents[p] != NONE; p++)
@@ -157,12 +156,11 @@ static int32_t find_lost_site(const struct core *core)
     if (core->sites.count == 0 || core->rules < RULES_SITES)
         return NONE;
     for (int32_t i = 0; i < core_node_count(core); i++)
-        if (core_node(core, i)->reach == REACH_UP &&
-            core_has_prompt_reach(core, core_node(core, i)))
+        if (node_is_reached(core_node(core, i)) && core_has_prompt_reach(core, core_node(core, i)))
             any_answers = answers[core_node(core, i)->site] = true;
     for (int32_t i = 0; any_answers && i < core_node_count(core); i++) {
         const struct node *node = core_node(core, i);
-        if (node->site == NO_SITE || node->reach != REACH_DOWN || answers[node->site] ||
+        if (node->site == NO_SITE || !node_is_unreachable(node) || answers[node->site] ||
             !core_has_prompt_reach(core, node))
             continue;
         if (lost != NONE && core_node(core, lost)->site != node->site)

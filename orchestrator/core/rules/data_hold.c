@@ -65,7 +65,7 @@ bool data_hold_may_restore(const struct core *core, int32_t service)
         return false;
     const struct node *node = core_node_of(core, s->active);
     const struct replication *r = replication_of(core, service);
-    if (node->boot_proof != BOOT_SAME || node->reach != REACH_UP)
+    if (node->boot_proof != BOOT_SAME || !node_is_reached(node))
         return false;
     if (r == NULL) /* Only a stop shows in the checks, and a demotion need not. */
         return s->run == RUN_ACTIVE && core_member(core, s->active)->verdict <= STATE_WARNING;
@@ -159,7 +159,7 @@ int32_t data_hold_find_spared(const struct core *core, int32_t service)
         return NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != s->active && replication_replica(core, r, i)->rejoin_ms != 0 &&
-            core_node_of(core, i)->reach == REACH_UP && data_hold_spares(core, i))
+            node_is_reached(core_node_of(core, i)) && data_hold_spares(core, i))
             return i;
     return NONE;
 }

@@ -87,13 +87,13 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     }
     if (node->in_maintenance)
         return _("its node is in maintenance");
-    if (shutdown_has_begun(node) && node->reach == REACH_UP)
+    if (shutdown_has_begun(node) && node_is_reached(node))
         return _("its node is shutting down");
     if (node->verdict == STATE_CRITICAL)
         return _("its node is down");
-    if (node->reach != REACH_UP) {
+    if (!node_is_reached(node)) {
         text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
-                    node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
+                    node_is_unreachable(node) ? node->reach_text : _("not reached yet"));
         return text;
     }
     if (s->active != member && core->at_ms < node->reach_since_ms + RETURN_MS) {

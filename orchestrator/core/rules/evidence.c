@@ -127,7 +127,7 @@ static bool is_from_before_election(const struct core *core, const struct member
     enum { QUEUED_MS = 2000 };
     if (core->rules < RULES_HEALTH || core->at_ms >= core->leads_ms + RETURN_MS ||
         m->since_ms < core->leads_ms || m->since_ms >= core->leads_ms + QUEUED_MS ||
-        core_node(core, m->node)->reach != REACH_UP)
+        !node_is_reached(core_node(core, m->node)))
         return false;
     int32_t check = tally_worst(core, m->checks);
     if (check == NONE)
@@ -151,7 +151,7 @@ bool evidence_holds(const struct core *core, int32_t member, struct rule_trace *
                     node->name);
         return true;
     }
-    if (!is_stale(core, m) || node->reach == REACH_DOWN)
+    if (!is_stale(core, m) || node_is_unreachable(node))
         return false;
     rule_wake(d, core_member_more(core, m)->stale_until_ms);
     if (core_member_more(core, m)->was_cut_off)

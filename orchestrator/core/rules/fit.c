@@ -89,18 +89,17 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "%s is in maintenance", node->name);
     if (shutdown_has_begun(node))
         return refuse(reason,
-                      node->reach == REACH_UP ? "%s is shutting down" : N_("%s was shut down"),
+                      node_is_reached(node) ? "%s is shutting down" : N_("%s was shut down"),
                       node->name);
-    if (node->fence == FENCE_DONE || node->fence == FENCE_RUNNING)
+    if (node_is_off(node) || node_is_being_fenced(node))
         return refuse(reason,
-                      node->fence == FENCE_DONE ? "%s was switched off"
-                                                : N_("%s is being switched off"),
+                      node_is_off(node) ? "%s was switched off" : N_("%s is being switched off"),
                       node->name);
     if (node->verdict == STATE_CRITICAL)
         return refuse(reason, "%s is down", node->name);
-    if (verdict_needs_reach(core, core_service(core, m->service)) && node->reach != REACH_UP)
+    if (verdict_needs_reach(core, core_service(core, m->service)) && !node_is_reached(node))
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
-                      node->reach == REACH_DOWN ? node->reach_text : _("not reached yet"));
+                      node_is_unreachable(node) ? node->reach_text : _("not reached yet"));
     if (scores_forbid(core, member, reason))
         return false;
     if (avoided_ms > 0)
@@ -123,8 +122,7 @@ bool fit_is_unmeasured(const struct core *core, int32_t member)
 
 static bool is_node_dead(const struct node *node)
 {
-    return node->fence == FENCE_DONE ||
-           (node->reach == REACH_DOWN && node->verdict == STATE_CRITICAL);
+    return node_is_off(node) || (node_is_unreachable(node) && node->verdict == STATE_CRITICAL);
 }
 
 /* An unreachable node may go on serving with an address that it keeps. */
@@ -135,7 +133,7 @@ static bool has_lost_holder(const struct core *core, const struct vip *vip)
     const struct node *node = core_node(core, vip->holder);
     int32_t member = dependency_member_on(core, vip->service, vip->holder);
     return is_node_dead(node) ||
-           (node->reach == REACH_DOWN &&
+           (node_is_unreachable(node) &&
             (vip_patience_ms(core, vip) != NEVER_MS ||
              (member != NONE && core_member(core, member)->verdict == STATE_CRITICAL)));
 }
@@ -146,7 +144,7 @@ static bool lacks_holder(const struct core *core, const struct service *s)
         if (has_lost_holder(core, core_vip(core, i)))
             return true;
     return s->vips == NONE && s->active != NONE &&
-           core_node_of(core, s->active)->reach == REACH_DOWN;
+           node_is_unreachable(core_node_of(core, s->active));
 }
 
 /* Returns until when this member is a failed holder that cannot be restarted, or 0. */

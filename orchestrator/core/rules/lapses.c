@@ -11,7 +11,7 @@ void lapses_note_move(struct core *core, int32_t member)
     struct member *m = core_member(core, member);
     if (core->rules >= RULES_HEALTH && m->verdict != STATE_CRITICAL &&
         service_settings(core_service(core, m->service))->flaps_max > 0 &&
-        core_node(core, m->node)->fence != FENCE_DONE)
+        !node_is_off(core_node(core, m->node)))
         core_change_member(core, m)->has_lapsed = true;
 }
 
@@ -21,7 +21,7 @@ static void count_lapses(struct core *core, struct service *s)
         struct member *m = core_member(core, i);
         bool has_failed = m->verdict == STATE_CRITICAL;
         if (!core_member_more(core, m)->has_lapsed ||
-            (!has_failed && core_node(core, m->node)->reach != REACH_UP))
+            (!has_failed && !node_is_reached(core_node(core, m->node))))
             continue;
         core_change_member(core, m)->has_lapsed = false;
         if (!has_failed)

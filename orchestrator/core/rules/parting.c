@@ -68,7 +68,7 @@ static void begin_hold(struct core *core, enum data_hold hold, bool is_new_run)
     for (int32_t i = 0; i < core_node_count(core); i++) {
         struct node *node = core_node(core, i);
         if (p->hold == DATA_HOLD_NONE)
-            node->boot_proof = node->reach == REACH_UP ? BOOT_SAME : BOOT_LOST;
+            node->boot_proof = node_is_reached(node) ? BOOT_SAME : BOOT_LOST;
         if (node->boot_proof == BOOT_SAME && (is_new_run || node->boot == 0))
             node->boot_proof = BOOT_UNSEEN;
     }
@@ -102,7 +102,7 @@ static bool may_have_been_fenced(const struct core *core)
             continue;
         const struct node *node = core_node_of(core, active);
         bool is_doubted = core->parting.hold == DATA_HOLD_NONE
-                              ? node->reach == REACH_UP
+                              ? node_is_reached(node)
                               : node->boot_proof == BOOT_UNSEEN || node->boot_proof == BOOT_CHANGED;
         if (node->fence_timeout_ms > 0 && is_doubted)
             return true;
@@ -211,7 +211,7 @@ static const struct node *find_unfenced(const struct core *core)
         if (active == NONE || !service_has_data(core, i))
             continue;
         const struct node *node = core_node_of(core, active);
-        if (node->reach == REACH_DOWN && node->fence_timeout_ms == 0 && node->fence != FENCE_DONE)
+        if (node_is_unreachable(node) && node->fence_timeout_ms == 0 && !node_is_off(node))
             return node;
     }
     return NULL;

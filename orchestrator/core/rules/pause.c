@@ -206,7 +206,7 @@ static bool refuses_maintenance(const struct core *core, int32_t i, uint8_t site
     if (core->rules < RULES_SAFE_MAINTENANCE || f->request.allows_outage)
         return false;
     for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
-        if (core_member(core, m)->verdict == STATE_CRITICAL || node->fence == FENCE_DONE ||
+        if (core_member(core, m)->verdict == STATE_CRITICAL || node_is_off(node) ||
             !standbys_are_too_few_outside(core, m, site, standbys_needed(core, m), why))
             continue;
         journal_add(effects, SEVERITY_INFO, EVENT_REFUSED, node->name,

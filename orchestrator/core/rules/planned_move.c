@@ -49,9 +49,8 @@ static bool is_optional(const struct core *core, int32_t service, int32_t node, 
     if (member == NONE)
         return false;
     const struct node *n = core_node(core, node);
-    return core_member(core, member)->verdict != STATE_CRITICAL && n->reach == REACH_UP &&
-           n->fence != FENCE_DONE && !shutdown_has_begun(n) &&
-           !replication_is_read_only(core, service);
+    return core_member(core, member)->verdict != STATE_CRITICAL && node_is_reached(n) &&
+           !shutdown_has_begun(n) && !replication_is_read_only(core, service);
 }
 
 /* Returns the node on which the whole group could stay, or NONE. */

@@ -5,7 +5,6 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
-#include "orchestrator/core/rules/shutdown.h"
 
 /* NEVER-WORSE: A service is left alone where it could not be started again. An order to stop it on
  * an unreachable node would even get that node switched off. */
@@ -20,9 +19,8 @@ static bool can_restart_along(const struct core *core, int32_t service, int32_t 
     if (s->phase != PHASE_STEADY && s->cause == RULE_RESTART_FIRST)
         return true;
     const struct node *node = core_node_of(core, member);
-    return node->reach == REACH_UP && node->verdict != STATE_CRITICAL && !node->in_maintenance &&
-           !shutdown_has_begun(node) && pause_of(core, service) == NULL &&
-           !data_hold_applies(core, service) &&
+    return node_standing(node) == STANDING_USABLE && node->verdict != STATE_CRITICAL &&
+           pause_of(core, service) == NULL && !data_hold_applies(core, service) &&
            instances_find_rival(core, member, NULL, &held) != RIVAL_LASTING &&
            (s->active == NONE || !instances_is_pinned(core, s)) &&
            !decide_is_held(core, core_member(core, member)->node, service, NULL, &held);

@@ -28,7 +28,7 @@ static bool fails_by_itself(const struct core *core, int32_t i)
     const struct node *node = core_node(core, m->node);
     bool is_down = m->verdict == STATE_CRITICAL ||
                    (m->verdict == STATE_UNKNOWN && shared_cause_of(core, m) != RULE_NONE);
-    return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node->reach == REACH_UP &&
+    return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node_is_reached(node) &&
            node->verdict != STATE_CRITICAL && !node->in_maintenance && !shutdown_has_begun(node);
 }
 

@@ -50,7 +50,7 @@ static bool has_unconfirmed_vip(const struct core *core, const struct service *s
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
         if ((vip->phase == VIP_GRANTED || vip->phase == VIP_RELEASING) && vip->denied_ms == 0 &&
-            !vip->is_foreign && core_node(core, vip->holder)->reach == REACH_UP)
+            !vip->is_foreign && node_is_reached(core_node(core, vip->holder)))
             return true;
     }
     return false;
@@ -62,7 +62,7 @@ static bool is_needed(const struct core *core, int32_t member)
     if (s->is_observed)
         return false;
     if (s->phase != PHASE_STEADY) /* A move from a lost node may wait for a person. */
-        return s->from == NONE || core_node_of(core, s->from)->reach == REACH_UP;
+        return s->from == NONE || node_is_reached(core_node_of(core, s->from));
     return has_unconfirmed_vip(core, s) ||
            (core_is_active(core, member) && is_brief((enum rule)s->rule));
 }
@@ -79,7 +79,7 @@ bool shutdown_must_wait(const struct core *core, int32_t node)
 bool shutdown_excuses(const struct core *core, int32_t node, int64_t at_ms)
 {
     const struct node *n = core_node(core, node);
-    bool has_failed_again = !shutdown_has_begun(n) && n->reach != REACH_UP;
+    bool has_failed_again = !shutdown_has_begun(n) && !node_is_reached(n);
     if (n->excused_until_ms == 0 || at_ms >= n->excused_until_ms || has_failed_again)
         return false;
     for (int32_t i = n->members; i != NONE; i = core_member(core, i)->next_on_node)

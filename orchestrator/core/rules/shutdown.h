@@ -20,7 +20,7 @@ static inline bool shutdown_has_begun(const struct node *node)
  * have booted since, as after a shutdown of all machines. */
 static inline bool shutdown_drains(const struct core *core, const struct node *node)
 {
-    return shutdown_has_begun(node) && node->leaving_term == core->term && node->reach == REACH_UP;
+    return shutdown_has_begun(node) && node->leaving_term == core->term && node_is_reached(node);
 }
 
 /* Applies the leader's report about a node that it reaches. */

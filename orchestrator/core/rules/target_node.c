@@ -10,7 +10,7 @@ bool target_node_has_answered(const struct core *core, int32_t member, int32_t l
     const struct node *node = core_node(core, i), *other = core_node(core, lost);
     bool is_leaving = shutdown_drains(core, other);
     int64_t since_ms = is_leaving ? other->leaving_ms : other->reach_since_ms;
-    if (core->rules < RULES_SAFE || (other->reach != REACH_DOWN && !is_leaving) ||
+    if (core->rules < RULES_SAFE || (!node_is_unreachable(other) && !is_leaving) ||
         node->answered_ms >= since_ms)
         return true;
     if (node->ask_order == 0 || node->asked_ms < since_ms)

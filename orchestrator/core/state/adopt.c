@@ -385,7 +385,7 @@ static bool may_leave(const struct core *fresh, const struct core *old, const st
                       int32_t node)
 {
     return core_find_service(fresh, service_name(s)) == NONE &&
-           (old->rules < RULES_SAFE || core_node(old, node)->reach != REACH_DOWN ||
+           (old->rules < RULES_SAFE || !node_is_unreachable(core_node(old, node)) ||
             !is_renamed(fresh, old, node));
 }
 

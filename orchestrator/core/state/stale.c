@@ -146,7 +146,7 @@ static bool is_busy(const struct node *node)
 {
     bool has_members = node->members != NONE && !(node->is_discovered && node->is_seen_only);
     return has_members || node->is_parent || node->may_fail || node->fence_timeout_ms > 0 ||
-           node->fence != FENCE_IDLE || node->in_maintenance || node->leaving_ms != 0 ||
+           node_is_condemned(node) || node->in_maintenance || node->leaving_ms != 0 ||
            node->ask_order != 0 || node->commands != 0;
 }
 

@@ -36,7 +36,7 @@ static bool is_unexplored(const struct core *core, int32_t service)
         if (probe_applies(core, service) && (s->rule == RULE_ORDERED || s->rule == RULE_TOGETHER) &&
             (probe_of(core, i)->instance == INSTANCE_FOUND ||
              (probe_of(core, i)->instance == INSTANCE_UNPROBED &&
-              core_node_of(core, i)->reach != REACH_DOWN)))
+              !node_is_unreachable(core_node_of(core, i)))))
             return true;
     return false;
 }

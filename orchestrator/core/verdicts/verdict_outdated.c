@@ -47,7 +47,7 @@ static bool may_hide(const struct core *core, int32_t parent)
 {
     for (int32_t i = 0; core_node(core, parent)->is_parent && i < core_node_count(core); i++) {
         const struct node *node = core_node(core, i);
-        if (node->reach == REACH_DOWN && node->reach_since_ms == core->at_ms &&
+        if (node_is_unreachable(node) && node->reach_since_ms == core->at_ms &&
             node_has_parent(node, parent))
             return true;
     }

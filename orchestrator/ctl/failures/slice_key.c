@@ -51,7 +51,7 @@ static void add_node(struct slice_key *key, const struct node *from)
     node.fallen_ms = node.failed_ms = node.excused_until_ms = 0;
     node.diagnosis = 0;
     node.is_to_diagnose = node.may_fail = false;
-    if (node.reach == REACH_UP)
+    if (node_is_reached(&node))
         node.reach_since_ms = 0;
     add(key, &node, sizeof(node));
 }

@@ -94,7 +94,7 @@ static bool has_unreported_break(const struct quorum *q)
     for (uint32_t i = 0; i < core->shape.replications; i++) {
         const struct replication *r = replication_at(core, i);
         int32_t primary = replication_primary(core, r);
-        if (!r->is_unwatched && primary != NONE && core_node_of(core, primary)->reach != REACH_UP)
+        if (!r->is_unwatched && primary != NONE && !node_is_reached(core_node_of(core, primary)))
             return true;
     }
     return false;

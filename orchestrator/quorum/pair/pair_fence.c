@@ -235,9 +235,9 @@ static void record_proof(struct quorum *q)
 {
     struct pair_fence *fence = &q->pair.fence;
     int32_t node = core_find_node(q->machine.core, fence->node);
-    if (node == NONE || core_node(q->machine.core, node)->reach == REACH_UP)
+    if (node == NONE || node_is_reached(core_node(q->machine.core, node)))
         return;
-    if (core_node(q->machine.core, node)->fence != FENCE_DONE)
+    if (!node_is_off(core_node(q->machine.core, node)))
         propose_proof(q);
     fence->proof[0] = '\0';
 }

@@ -51,7 +51,7 @@ static bool may_repair(const struct keeper *k, int32_t member)
     if (repair_is_paused(k) || s->is_observed || pause_of(core, m->service) != NULL ||
         pause_on(core, m->node, m->service) != NULL)
         return false;
-    if (node->in_maintenance || node->fence != FENCE_IDLE)
+    if (node->in_maintenance || node_is_condemned(node))
         return false;
     if ((s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
         !core_is_active(core, member) || s->is_stop_failed ||

@@ -31,7 +31,7 @@ void metric_ephor_node_reachable(struct page *page)
     for (int32_t i = 0; i < core_node_count(page->view->core); i++) {
         const struct node *node = core_node(page->view->core, i);
         if (!node->is_seen_only)
-            metrics_sample(page, &(struct labels){{"node"}, {node->name}}, node->reach == REACH_UP);
+            metrics_sample(page, &(struct labels){{"node"}, {node->name}}, node_is_reached(node));
     }
 }
 

@@ -103,7 +103,7 @@ static void find_reasons(const struct view *view, const struct finding *f,
                                      is_seen && f->check != NONE ? &newest : NULL);
     int32_t vip = f->kind == FINDING_SERVICE ? view_lost_vip(view->core, f->about.service) : NONE;
     int32_t holder = vip == NONE ? NONE : core_vip(view->core, vip)->holder;
-    if (holder != NONE && core_node(view->core, holder)->reach == REACH_DOWN)
+    if (holder != NONE && node_is_unreachable(core_node(view->core, holder)))
         problem->lost_holder = core_node(view->core, holder)->name;
 }
 

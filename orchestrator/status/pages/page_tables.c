@@ -123,17 +123,17 @@ void put_reach(struct page *p, int32_t i, bool has_time)
 {
     const struct node *node = core_node(p->view->core, i);
     const struct channel *channel = feed_channel(p->view->feed, i);
-    if (node->fence != FENCE_IDLE) {
+    if (node_is_condemned(node)) {
         put_chip(p, "bad", _(fence_name((enum fence)node->fence)),
                  fence_help((enum fence)node->fence));
         put(p, " ");
     }
-    if (node->reach == REACH_DOWN) {
+    if (node_is_unreachable(node)) {
         put_chip(p, "bad", _("unreachable"), _("no command can be run there"));
         put(p, " %s", node->reach_text);
     } else if (node->is_seen_only) {
         put_dim(p, "only monitored");
-    } else if (node->reach == REACH_UNKNOWN) {
+    } else if (!node_is_reached(node)) {
         put(p, "not reached yet");
     } else if (channel != NULL && !channel->is_up) {
         put_text(p, channel->text);
@@ -143,7 +143,7 @@ void put_reach(struct page *p, int32_t i, bool has_time)
     } else {
         put(p, "reached");
     }
-    if (node->reach == REACH_UP && node->reach_text[0] != '\0') /* what it lacks */
+    if (node_is_reached(node) && node->reach_text[0] != '\0') /* what it lacks */
         put(p, "; %s", node->reach_text);
 }
 

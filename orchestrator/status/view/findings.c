@@ -204,7 +204,7 @@ int64_t finding_since_ms(const struct view *view, const struct finding *f)
     }
     if (f->check != NONE)
         return check_ms;
-    if (f->kind == FINDING_REACH && core_node(core, f->about.node)->reach == REACH_DOWN)
+    if (f->kind == FINDING_REACH && node_is_unreachable(core_node(core, f->about.node)))
         return core_node(core, f->about.node)->reach_since_ms;
     bool is_undated =
         f->kind == FINDING_NOTE || f->kind == FINDING_DISSENT || f->kind == FINDING_REACH;
@@ -376,18 +376,18 @@ static void find_fences(struct view *view)
                           "could not be switched off, and services wait for that: %s; once it is "
                           "off, run 'ephorctl fence %s --done'",
                           node->fence_text, node->name);
-        else if (node->fence != FENCE_IDLE)
+        else if (node_is_condemned(node))
             view_add_note(view, STATE_WARNING, node->name, "%s%s%s",
                           fence_help((enum fence)node->fence),
-                          node->fence == FENCE_DONE && node->fence_text[0] != '\0' ? ": " : "",
-                          node->fence == FENCE_DONE ? node->fence_text : "");
+                          node_is_off(node) && node->fence_text[0] != '\0' ? ": " : "",
+                          node_is_off(node) ? node->fence_text : "");
     }
 }
 
 /* A node without members needs SSH only for its checks. */
 static bool lacks_session(const struct core *core, int32_t node)
 {
-    if (core_node(core, node)->reach != REACH_DOWN)
+    if (!node_is_unreachable(core_node(core, node)))
         return false;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i))
         if (core_check(core, i)->is_known && core_check(core, i)->verdict == STATE_UNKNOWN)
@@ -399,7 +399,7 @@ static bool lacks_session(const struct core *core, int32_t node)
  * reason is, nothing on the host is watched any more. */
 static bool is_unwatched(const struct core *core, int32_t node)
 {
-    if (core_node(core, node)->reach != REACH_DOWN || survey_ground(core, node).ssh_up != 0)
+    if (!node_is_unreachable(core_node(core, node)) || survey_ground(core, node).ssh_up != 0)
         return false;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct check *check = core_check(core, i);
@@ -432,7 +432,7 @@ static void find_nodes(struct view *view)
         else if (node->verdict != STATE_OK && !awaits_first_result(core, node))
             findings_add(view, FINDING_NODE, (enum state)node->verdict, about,
                          view_main_check(core, node->checks));
-        if (is_down ? node->reach == REACH_DOWN && survey_has_member(core, i)
+        if (is_down ? node_is_unreachable(node) && survey_has_member(core, i)
                     : view_is_hard_to_reach(core, i) || lacks_session(core, i))
             findings_add(view, FINDING_REACH,
                          !is_down && is_unwatched(core, i) ? STATE_CRITICAL : STATE_WARNING, about,

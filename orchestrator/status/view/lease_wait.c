@@ -16,7 +16,7 @@ static int64_t end_of(const struct core *core, const struct vip *vip)
         partners_keep(core, vip))
         return 0;
     const struct node *node = core_node(core, vip->holder);
-    if (node->reach != REACH_DOWN || node->fence == FENCE_DONE)
+    if (!node_is_unreachable(node) || node_is_off(node))
         return 0;
     return (node->reach_since_ms > core->leads_ms ? node->reach_since_ms : core->leads_ms) +
            vip->wait_ms;

@@ -159,14 +159,14 @@ static int32_t explain_address(const struct links *l, int32_t i, int32_t *node)
         cause = links_explain_by_node(l, *node, symptom);
     }
     if (cause == NONE && holder != NONE) {
-        if (core_node(l->core, holder)->reach != REACH_DOWN)
+        if (!node_is_unreachable(core_node(l->core, holder)))
             symptom.check = view_main_check(l->core, core_vip(l->core, vip)->checks);
         cause = links_explain_by_node(l, *node = holder, symptom);
     }
     /* After an outage, no member is fit until the leader has logged in again. */
     for (int32_t m = 0; m < s->member_count && cause == NONE && holder == NONE; m++) {
         int32_t of_member = core_member(l->core, s->member_first + m)->node;
-        if (s->active == NONE && core_node(l->core, of_member)->reach == REACH_DOWN)
+        if (s->active == NONE && node_is_unreachable(core_node(l->core, of_member)))
             cause = links_explain_by_node(l, *node = of_member, symptom);
     }
     return cause == NONE && *node != NONE ? l->reach[*node] : cause;

@@ -22,7 +22,7 @@ static bool is_confirmed(const struct links *l, const struct check *check, int64
 {
     int32_t node = survey_node(l->core, check);
     if (check->verdict == STATE_UNKNOWN)
-        return node != NONE && core_node(l->core, node)->reach == REACH_DOWN;
+        return node != NONE && node_is_unreachable(core_node(l->core, node));
     int32_t i = check->scope == SCOPE_MEMBER ? core_member(l->core, check->target)->checks : NONE;
     for (; i != NONE; i = core_check(l->core, i)->next)
         if (view_check_fails(l->core, i) && !is_outdated(l, i, back_ms))

@@ -416,7 +416,7 @@ static const char *write_silence(const struct view *view, const struct finding *
 {
     const struct core *core = view->core;
     int32_t check = finding_silent_check(view, f);
-    if (f->check == NONE && core_node(core, f->about.node)->reach == REACH_DOWN)
+    if (f->check == NONE && node_is_unreachable(core_node(core, f->about.node)))
         text_format_words(text, LINE_SIZE, "SSH: %s", core_node(core, f->about.node)->reach_text);
     else if (check != NONE)
         write_check(view, check, text);
@@ -469,7 +469,7 @@ static void describe_reach(const struct view *view, const struct finding *f,
                     "hangs"));
     if (d->kind == DIAGNOSIS_SSH)
         set_text(problem, "unreachable over SSH %s", d->evidence);
-    else if (node->reach == REACH_DOWN)
+    else if (node_is_unreachable(node))
         set_text(problem, "unreachable over SSH: %s", node->reach_text);
     else
         set_text(problem, "%s", diagnosis_help(d->kind));

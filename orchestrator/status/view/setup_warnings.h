@@ -9,7 +9,7 @@
 static inline const char *setup_warning_of_member(const struct core *core, int32_t member)
 {
     const struct member_more *more = core_member_more(core, core_member(core, member));
-    bool is_outdated = core_node_of(core, member)->reach == REACH_DOWN;
+    bool is_outdated = node_is_unreachable(core_node_of(core, member));
     return is_outdated || (more->is_hint && !view_member_fails(core, member)) ? "" : more->warning;
 }
 

@@ -269,7 +269,7 @@ static bool is_unreliable_member(const struct view *view, const struct finding *
 
 static bool is_unreachable_node(const struct view *view, const struct finding *f)
 {
-    return f->kind == FINDING_REACH && core_node(view->core, f->about.node)->reach == REACH_DOWN;
+    return f->kind == FINDING_REACH && node_is_unreachable(core_node(view->core, f->about.node));
 }
 
 /* A problem that began after a planned move, or after its node had returned, did not cause it. */

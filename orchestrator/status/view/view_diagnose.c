@@ -166,7 +166,7 @@ static const struct node *find_drained_standby(const struct core *core, const st
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct node *node = core_node_of(core, i);
-        if (i != s->active && node->in_maintenance && node->reach == REACH_UP &&
+        if (i != s->active && node->in_maintenance && node_is_reached(node) &&
             !view_member_fails(core, i))
             return node;
     }
@@ -204,8 +204,8 @@ static bool advise_release(const struct core *core, int32_t service, struct diag
 static void advise_for_services(const struct core *core, int32_t i, struct diagnosis *diagnosis)
 {
     const struct node *node = core_node(core, i);
-    if (node->reach != REACH_DOWN || node->fence == FENCE_DONE ||
-        diagnosis->kind == DIAGNOSIS_SSH || diagnosis->next[0] == '\0')
+    if (!node_is_unreachable(node) || node_is_off(node) || diagnosis->kind == DIAGNOSIS_SSH ||
+        diagnosis->next[0] == '\0')
         return;
     for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node) {
         const struct service *s = core_service(core, core_member(core, m)->service);
@@ -302,7 +302,7 @@ static void diagnose_unannounced(struct diagnosis *diagnosis)
 static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
                               struct diagnosis *diagnosis)
 {
-    if (vip->holder != NONE && core_node(view->core, vip->holder)->reach == REACH_DOWN)
+    if (vip->holder != NONE && node_is_unreachable(core_node(view->core, vip->holder)))
         view_diagnose_reach(view, vip->holder, diagnosis);
     else if (bgp_vip_fault(view->core, vip) != NULL)
         diagnose_unannounced(diagnosis);

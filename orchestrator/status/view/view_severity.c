@@ -69,7 +69,7 @@ bool view_is_hard_to_reach(const struct core *core, int32_t i)
 {
     const struct node *node = core_node(core, i);
     struct diagnosis d;
-    if (node->reach == REACH_DOWN && survey_has_member(core, i))
+    if (node_is_unreachable(node) && survey_has_member(core, i))
         return true;
     if (node->verdict == STATE_CRITICAL)
         return false;
@@ -154,8 +154,8 @@ enum state view_node_state(const struct view *view, int32_t i)
         return state;
     if (view->loss.is_lost || !coverage_has_measured_node(view->core, i))
         return STATE_UNKNOWN;
-    bool is_impaired = node->fence != FENCE_IDLE || node->frozen[0] != '\0' ||
-                       view_is_hard_to_reach(view->core, i);
+    bool is_impaired =
+        node_is_condemned(node) || node->frozen[0] != '\0' || view_is_hard_to_reach(view->core, i);
     return is_impaired ? STATE_WARNING : STATE_OK;
 }
 
