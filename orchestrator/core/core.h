@@ -269,9 +269,6 @@ static inline bool service_has_start(const struct service *service)
     return service->run == RUN_ACTIVE || service->can_promote;
 }
 
-/* Does the service need a confirmed stop, or has it replication? */
-bool service_has_data(const struct core *core, int32_t service);
-
 /* Returns the state on which the controllers have agreed. They vote on whether the target serves,
  * so a critical finding about one that does counts as a warning. */
 static inline enum state check_vote(const struct check *check)

@@ -10,6 +10,10 @@ libcore_a_SOURCES = \
 	orchestrator/core/limits.h \
 	orchestrator/core/step.c \
 	orchestrator/core/words.c orchestrator/core/words.h \
+	orchestrator/core/ledger/activity.c orchestrator/core/ledger/activity.h \
+	orchestrator/core/ledger/causes.c orchestrator/core/ledger/causes.h \
+	orchestrator/core/ledger/data.c orchestrator/core/ledger/data.h \
+	orchestrator/core/ledger/ledger.c orchestrator/core/ledger/ledger.h \
 	orchestrator/core/ledger/standing.h \
 	orchestrator/core/addresses/cutover.c orchestrator/core/addresses/cutover.h \
 	orchestrator/core/addresses/cutover_request.c orchestrator/core/addresses/cutover_state.h \
@@ -26,7 +30,6 @@ libcore_a_SOURCES = \
 	orchestrator/core/addresses/vip_visibility.c orchestrator/core/addresses/vip_visibility.h \
 	orchestrator/core/addresses/vips.c orchestrator/core/addresses/vips.h \
 	orchestrator/core/recovery/active_members.c \
-	orchestrator/core/recovery/activity.c orchestrator/core/recovery/activity.h \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
 	orchestrator/core/recovery/move.c orchestrator/core/recovery/move.h \
 	orchestrator/core/recovery/move_compare.c orchestrator/core/recovery/move_compare.h \

@@ -5,7 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/recovery/move_compare.h"

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -19,8 +20,7 @@ static bool spreads_address(const struct core *core, const struct service *s, en
 /* Clients are served again while a move is being verified. */
 static bool is_moving(const struct core *core, const struct service *s)
 {
-    return (s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
-           spreads_address(core, s, VIP_RELEASING);
+    return ledger_progress(s) < GOAL_SERVING || spreads_address(core, s, VIP_RELEASING);
 }
 
 /* A move without addresses and commands begins and ends in one entry. */
@@ -29,14 +29,15 @@ static bool is_moved_automatically(const struct core *core, const struct service
 {
     bool has_moved =
         last_node != NONE && s->active != NONE && core_member(core, s->active)->node != last_node;
-    return (has_moved || is_moving(core, s)) && s->cause != RULE_OPERATOR && s->cause != RULE_PLACE;
+    return (has_moved || is_moving(core, s)) && !ledger_was_moved_by(s, RULE_OPERATOR) &&
+           !ledger_was_moved_by(s, RULE_PLACE);
 }
 
 /* A service has no clients before its first start, unless that start proves to be impossible. */
 static bool is_starting(const struct core *core, const struct service *s, bool was_active)
 {
-    if (s->phase != PHASE_STEADY)
-        return s->cause == RULE_PLACE;
+    if (ledger_is_moving(s))
+        return ledger_was_moved_by(s, RULE_PLACE);
     if (!s->is_spread && s->active != NONE)
         return false;
     bool has_failed = s->member_count == 0 || s->rule == RULE_NO_CANDIDATE;

@@ -3,7 +3,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/address_check.h"
@@ -433,9 +433,9 @@ static bool has_own_problem(const struct core *core, int32_t i)
 {
     const struct service *s = core_service(core, i);
     char text[LINE_SIZE];
-    return s->phase == PHASE_STEADY && s->active != NONE &&
+    return !ledger_is_moving(s) && s->active != NONE &&
            (health_of_service(core, i).serving == SERVING_NO ||
-            replication_problem(core, i, text) != NULL || unconfirmed_stop_find(core, s) != NONE);
+            replication_problem(core, i, text) != NULL || ledger_find_leftover(core, s) != NONE);
 }
 
 /* Is all of its trouble on nodes of which nothing is to be heard? Maintenance alone, where the

@@ -4,6 +4,7 @@
 #include "orchestrator/machine/replay.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/replay_policy.h"
@@ -133,7 +134,7 @@ static bool is_apart(const struct replay *r, int32_t service)
     if (o == NONE)
         return false;
     return strcmp(active_node(r->made.core, o), active_node(r->other.core, service)) != 0 ||
-           (r->are_apart[service] && core_service(r->made.core, o)->phase != PHASE_STEADY);
+           (r->are_apart[service] && ledger_is_moving(core_service(r->made.core, o)));
 }
 
 /* The service of a member's check, or NONE. */

@@ -2,6 +2,7 @@
  * command on leaves it in maintenance until an operator decides. */
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -263,7 +264,7 @@ static enum way_back way_back_of(const struct roll_view *view, const Ephor__Roll
         return WAY_THERE;
     if (strcmp(phase, "steady") != 0) {
         roll_because(why, "%s is %s", name, phase);
-        return s->phase == PHASE_STEADY ? WAY_CLOSED : WAY_MOVING;
+        return !ledger_is_moving(s) ? WAY_CLOSED : WAY_MOVING;
     }
     if (s->active == member)
         return WAY_THERE;

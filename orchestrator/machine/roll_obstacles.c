@@ -3,7 +3,7 @@
 #include "orchestrator/machine/roll_obstacles.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/decide.h"
@@ -162,10 +162,10 @@ static bool is_worked_on(const struct core *core, int32_t member, char why[LINE_
     const struct service *s = service_of(core, member);
     if (!knows_replication(core))
         return false;
-    if (m->step != STEP_IDLE)
+    if (ledger_is_busy(m))
         return roll_because(why, "%s on %s is %s", service_name(s), node->name,
                             step_name((enum step)m->step));
-    if (unconfirmed_stop_find(core, s) == member)
+    if (ledger_find_leftover(core, s) == member)
         return roll_because(why, "%s may still run on %s: see 'ephorctl why %s'", service_name(s),
                             node->name, service_name(s));
     return node->roll == NODE_ROLL_WAITS && standbys_must_rejoin(core, member) &&
@@ -227,8 +227,8 @@ bool roll_refuses_node(const struct roll_view *view, int32_t node, char why[LINE
 static bool is_moving(const struct core *core, int32_t member, char why[LINE_SIZE])
 {
     const struct service *s = service_of(core, member);
-    bool is_restarted = s->active != NONE && core_member(core, s->active)->step != STEP_IDLE;
-    return (s->phase != PHASE_STEADY || is_restarted) &&
+    bool is_restarted = s->active != NONE && ledger_is_busy(core_member(core, s->active));
+    return (ledger_is_moving(s) || is_restarted) &&
            roll_because(why, "%s is %s", service_name(s),
                         core_service_phase(core, core_member(core, member)->service));
 }
@@ -363,7 +363,7 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
         const struct service *s = service_of(core, m);
         bool could_serve = s->active != m && (s->run == RUN_ACTIVE || member_works(core, m));
         if (entry->owns_maintenance && could_serve && !may_recover(view, m) &&
-            s->phase == PHASE_STEADY && has_gone_down(core, member->service, entry->began_ms) &&
+            !ledger_is_moving(s) && has_gone_down(core, member->service, entry->began_ms) &&
             !roll_member_is_essential(core, m) &&
             (s->is_spread || fit_best(core, member->service, s->active) == NONE))
             return roll_because(why, "%s is down, and only %s can take it over", service_name(s),

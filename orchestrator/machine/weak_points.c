@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
@@ -308,7 +309,7 @@ static const char *explain_wait(const struct core *core, int32_t service, int32_
     exposure.is_strict = s->fencing == FENCING_REQUIRED && (exposure.needs_stop || s->vips != NONE);
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         exposure.is_strict |= core_vip(core, i)->is_kept;
-    if (is_isolated && !exposure.is_strict && member == s->active && s->phase == PHASE_STEADY)
+    if (is_isolated && !exposure.is_strict && member == s->active && !ledger_is_moving(s))
         return isolation_find_flaw(core, member);
     return find_remedy(exposure);
 }

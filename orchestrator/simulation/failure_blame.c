@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
@@ -159,7 +160,7 @@ static bool is_unnoticed(const struct failure_world *w, const struct service *s)
         const struct member *m = core_member(core, i);
         bool is_lease_over = node_is_unreachable(core_node(core, m->node)) && s->vips != NONE;
         if (core_is_active(core, i) && failure_world_is_hit(w, i) && m->verdict != STATE_CRITICAL &&
-            !is_lease_over && s->phase == PHASE_STEADY)
+            !is_lease_over && !ledger_is_moving(s))
             return true;
     }
     return false;
@@ -207,12 +208,13 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         blame(o, RULE_NONE, BLAME_STANDBY, problem);
     else if (blame_survivor(w, s, &d, o))
         return;
-    else if (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)
+    else if (s->active != NONE && ledger_is_busy(core_member(core, s->active)))
         blame(o, RULE_RESTART_FIRST, BLAME_RESTART_GRACE, _("it is still being restarted"));
     else if (d.rule == RULE_NO_CANDIDATE)
         blame(o, d.rule, BLAME_MEMBERS, d.text);
     else
-        blame(o, d.rule, s->phase == PHASE_VERIFYING ? BLAME_RESTART_GRACE : BLAME_OTHER, d.text);
+        blame(o, d.rule, ledger_awaited(s) == COMMAND_CONFIRM ? BLAME_RESTART_GRACE : BLAME_OTHER,
+              d.text);
 }
 
 static bool loses_lease(const struct failure_world *w, const struct service *s)

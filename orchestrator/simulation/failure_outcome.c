@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/simulation/failure_blame.h"
 
@@ -63,8 +64,8 @@ static int64_t track(struct failure_world *w, int32_t service, int64_t now_ms)
     o->track.was_up = !is_down;
     if (!is_down)
         return NEVER_MS;
-    if (s->phase != PHASE_STEADY && s->cause != RULE_PLACE && o->rule != RULE_FAILBACK)
-        o->rule = (enum rule)s->cause;
+    if (ledger_is_moving(s) && !ledger_was_moved_by(s, RULE_PLACE) && o->rule != RULE_FAILBACK)
+        o->rule = ledger_goal(s).rule;
     /* Time in the queue of commands does not count while the queue recovers other services. A queue
      * of attempts that fail and are repeated never ends. */
     if (awaits_turn(core, s) && w->recovered_ms > o->track.waited_ms)
@@ -91,7 +92,7 @@ static struct prospect track_all(struct failure_world *w, int64_t now_ms, int64_
             continue;
         prospect.judge_ms = sooner(prospect.judge_ms, track(w, i, now_ms));
         if (w->outcomes[i].result == OUTCOME_UNAFFECTED)
-            prospect.is_open |= s->phase != PHASE_STEADY || s->wake_ms < end_ms;
+            prospect.is_open |= ledger_is_moving(s) || s->wake_ms < end_ms;
     }
     return prospect;
 }

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/common_cause.h"
@@ -61,7 +62,8 @@ static bool works(const struct failure_world *w, int32_t member)
     if (member == NONE)
         return false;
     const struct member *m = core_member(w->simulation.core, member);
-    if (w->counts_commands && (m->step == STEP_RESTARTING || m->step == STEP_REJOINING))
+    if (w->counts_commands &&
+        (ledger_running(m) == COMMAND_RESTART || ledger_running(m) == COMMAND_REJOIN))
         return false;
     return m->verdict != STATE_CRITICAL && !failure_world_is_hit(w, member);
 }
@@ -194,8 +196,7 @@ bool failure_world_is_up(const struct failure_world *w, int32_t service)
     }
     if (s->is_observed) /* the core only pretends to move it */
         return serves(w, w->outcomes[service].track.origin);
-    bool is_in_place = s->phase == PHASE_STEADY || s->phase == PHASE_PREPARING ||
-                       s->phase == PHASE_CLEARING || s->phase == PHASE_VERIFYING;
+    bool is_in_place = ledger_progress(s) == GOAL_SET || ledger_progress(s) >= GOAL_SERVING;
     return is_in_place && serves(w, s->active) && has_addresses(w, service);
 }
 

@@ -2,12 +2,13 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 
 static bool restarts_a_member(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->step == STEP_RESTARTING &&
+        if (ledger_running(core_member(core, i)) == COMMAND_RESTART &&
             core_member(core, i)->verdict != STATE_CRITICAL)
             return true;
     return false;

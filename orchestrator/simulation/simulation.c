@@ -1,4 +1,5 @@
 #include "orchestrator/simulation/simulation.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/simulation/simulation_positions.h"
 
 #include "orchestrator/core/recovery/probe.h"
@@ -261,7 +262,8 @@ static void end_positions(struct simulation *p, struct simulated_order *o)
     if (s->order == o->id)
         simulation_positions(p->core, o->service, has_position, p);
     simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = o->due_ms});
-    o->phase = s->phase == PHASE_COMPARING && s->order == o->id ? PLAYED_ORDERED : PLAYED_OVER;
+    o->phase =
+        ledger_awaited(s) == COMMAND_COMPARE && s->order == o->id ? PLAYED_ORDERED : PLAYED_OVER;
     o->due_ms = s->deadline_ms;
 }
 

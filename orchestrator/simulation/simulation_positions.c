@@ -2,6 +2,7 @@
  * standbys catch up with an old primary that still answers. Without any, all are equal. */
 #include "orchestrator/simulation/simulation_positions.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -12,7 +13,7 @@ void simulation_positions(struct core *core, int32_t service, simulation_answers
 {
     const struct service *s = core_service(core, service);
     struct replication *r = replication_of(core, service);
-    if (r == NULL || s->phase != PHASE_COMPARING)
+    if (r == NULL || ledger_awaited(s) != COMMAND_COMPARE)
         return;
     int32_t primary = replication_primary(core, r);
     bool is_assumed = !r->is_reported || (primary != NONE && !r->seen.is_known);

@@ -16,6 +16,7 @@ libexplorer_a_SOURCES = \
 	tests/explorer/world.c tests/explorer/world.h \
 	orchestrator/core/state/adopt.c orchestrator/core/rules/common_cause.c orchestrator/core/verdicts/controllers.c \
 	orchestrator/core/rules/budget.c \
+	orchestrator/core/ledger/causes.c orchestrator/core/ledger/data.c orchestrator/core/ledger/ledger.c \
 	orchestrator/core/rules/data_choice.c orchestrator/core/rules/data_hold.c orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/better_member.c orchestrator/core/verdicts/partial.c \
 	orchestrator/core/core.c orchestrator/core/verdicts/check_news.c \
@@ -25,7 +26,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/recovery/probe.c orchestrator/core/rules/instances.c orchestrator/core/verdicts/service_state.c \
 	orchestrator/core/rules/restart_order.c \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/journal.c orchestrator/core/recovery/unconfirmed_stop.c \
-	orchestrator/core/recovery/activity.c orchestrator/core/verdicts/controller_facts.c orchestrator/core/recovery/active_members.c \
+	orchestrator/core/ledger/activity.c orchestrator/core/verdicts/controller_facts.c orchestrator/core/recovery/active_members.c \
 	orchestrator/core/state/records.c orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/election.c \
 	orchestrator/core/verdicts/health.c \
 	orchestrator/core/recovery/move_compare.c orchestrator/core/replication/position.c orchestrator/core/replication/promotion.c \

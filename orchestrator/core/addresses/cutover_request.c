@@ -3,6 +3,7 @@
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/move_place.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -46,9 +47,9 @@ static bool is_on(const struct core *core, int32_t service, int32_t node)
 static bool is_busy(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->step != STEP_IDLE)
+        if (ledger_is_busy(core_member(core, i)))
             return true;
-    return s->phase != PHASE_STEADY || core_service_more(core, s)->after_order != 0 ||
+    return ledger_is_moving(s) || core_service_more(core, s)->after_order != 0 ||
            s->is_stop_failed || cutover_is_open(core, s);
 }
 

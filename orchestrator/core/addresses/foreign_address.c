@@ -2,6 +2,7 @@
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/state/stale.h"
 
 /* Where it let go of its addresses. It did not fail there: it was to be moved by plan, or away
@@ -9,7 +10,7 @@
 static bool works_there(const struct core *core, const struct service *s)
 {
     const struct member *m = core_member(core, s->from);
-    bool is_planned = s->cause != RULE_MOVE && s->cause != RULE_OUT_OF_REACH;
+    bool is_planned = ledger_goal(s).urgency != MOVE_FAILURE;
     return node_is_reached(core_node(core, m->node)) && (s->target == NONE || is_planned) &&
            s->cause != RULE_DENIED && s->cause != RULE_ORDERED && s->cause != RULE_RESTART_FIRST &&
            (s->run == RUN_ACTIVE || m->verdict == STATE_OK || m->verdict == STATE_WARNING);

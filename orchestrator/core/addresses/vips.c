@@ -9,6 +9,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
@@ -220,8 +221,8 @@ int64_t vip_acquire_deadline_ms(const struct core *core, const struct vip *vip)
     if (vip->phase != VIP_GRANTED)
         return NEVER_MS;
     const struct service *s = core_service(core, vip->service);
-    if (s->phase == PHASE_ACQUIRING || s->phase == PHASE_ACQUIRING_FIRST)
-        return s->deadline_ms;
+    if (ledger_awaited(s) == COMMAND_GRANT)
+        return ledger_move_command(s).deadline_ms;
     return s->is_spread ? vip->granted_ms + vip_acquire_ms(core, s) : NEVER_MS;
 }
 

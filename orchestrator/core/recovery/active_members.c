@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 
 #include <stdio.h>
 
@@ -12,7 +13,7 @@ bool core_is_idle(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     return s->run == RUN_ACTIVE && s->active != NONE && s->active != member &&
-           s->phase == PHASE_STEADY && m->verdict == STATE_CRITICAL &&
+           !ledger_is_moving(s) && m->verdict == STATE_CRITICAL &&
            node->verdict != STATE_CRITICAL && !node_is_unreachable(node);
 }
 
@@ -44,14 +45,14 @@ const char *core_active_nodes(const struct core *core, int32_t service, char tex
 const char *core_service_phase(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    if (s->phase != PHASE_STEADY)
-        return phase_name(s->phase);
+    if (ledger_is_moving(s))
+        return ledger_move_name(s);
     if (s->is_spread)
         return N_("steady");
-    if (core_service(core, dependency_head(core, service))->phase != PHASE_STEADY)
+    if (ledger_is_moving(core_service(core, dependency_head(core, service))))
         return N_("following");
     if (s->active == NONE)
         return N_("placing");
     const struct member *m = core_member(core, s->active);
-    return m->step == STEP_IDLE ? N_("steady") : step_name(m->step);
+    return ledger_is_busy(m) ? ledger_member_name(m) : N_("steady");
 }

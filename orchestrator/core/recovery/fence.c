@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
@@ -27,7 +28,7 @@ bool fence_can(const struct core *core, int32_t i)
 
 static bool may_be_spared(const struct service *s)
 {
-    bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
+    bool is_asked = ledger_is_moving(s) && ledger_was_moved_by(s, RULE_OPERATOR);
     return s->fencing != FENCING_REQUIRED && !is_asked;
 }
 
@@ -70,8 +71,7 @@ bool fence_frees(const struct core *core, int32_t i, const struct service *s, co
  * place. */
 bool fence_has_cause(const struct core *core, const struct service *s)
 {
-    bool is_failure =
-        (s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH) && s->target != s->from;
+    bool is_failure = ledger_goal(s).urgency == MOVE_FAILURE && s->target != s->from;
     return is_failure || dependency_follows_failover(core, s) ||
            !node_is_reached(core_node(core, core_member(core, s->from)->node));
 }
@@ -111,7 +111,7 @@ static bool waits_for_service(const struct core *core, int32_t node, int32_t mem
     wish->service = core_member(core, member)->service;
     wish->is_spared = is_spared(core, node, s);
     wish->may_wait = wish->is_spared || may_be_spared(s);
-    if (s->phase != PHASE_FENCING || s->from != member)
+    if (ledger_awaited(s) != COMMAND_FENCE || s->from != member)
         return waits_for_vip(core, node, s, wish);
     wish->since_ms = s->since_ms;
     text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
@@ -160,9 +160,9 @@ int32_t fence_awaited(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     struct fence_wish wish;
-    if (s->phase == PHASE_FENCING)
+    if (ledger_awaited(s) == COMMAND_FENCE)
         return core_member(core, s->from)->node;
-    for (int32_t i = s->vips; i != NONE && s->phase != PHASE_STEADY; i = core_vip(core, i)->next)
+    for (int32_t i = s->vips; i != NONE && ledger_is_moving(s); i = core_vip(core, i)->next)
         if (is_withheld(core, core_vip(core, i)->holder, core_vip(core, i), &wish))
             return core_vip(core, i)->holder;
     return NONE;
@@ -411,7 +411,7 @@ static bool may_any_be_wanted(const struct core *core)
         if (core_vip(core, i)->phase == VIP_RELEASING)
             return true;
     for (int32_t i = 0; (i = stale_next_busy(core, i)) != NONE; i++)
-        if (core_service(core, i)->phase == PHASE_FENCING)
+        if (ledger_awaited(core_service(core, i)) == COMMAND_FENCE)
             return true;
     return false;
 }

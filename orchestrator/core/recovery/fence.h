@@ -3,7 +3,7 @@
  *
  *   IDLE -> RUNNING -> DONE ("off") -> IDLE once it is back        RUNNING -> FAILED -> RUNNING
  *
- * What waits for it (services in PHASE_FENCING, addresses whose release must be confirmed) goes on
+ * What waits for it (moves with COMMAND_FENCE, addresses whose release must be confirmed) goes on
  * when the node is off, or when it came back and was asked after all. */
 #ifndef CORE_RECOVERY_FENCE_H
 #define CORE_RECOVERY_FENCE_H

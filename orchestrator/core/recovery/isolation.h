@@ -17,7 +17,7 @@ const char *isolation_find_flaw(const struct core *core, int32_t member);
 /* Does a method work for this member now? `d` may be NULL, and learns when to ask again. */
 bool isolation_is_possible(const struct core *core, int32_t member, struct decision *d);
 
-/* These are for PHASE_ISOLATING. */
+/* These are for COMMAND_ISOLATE. */
 void isolation_begin(struct core *core, int32_t service, const char *why, struct effects *effects);
 enum isolation isolation_review(struct core *core, int32_t service, struct effects *effects);
 

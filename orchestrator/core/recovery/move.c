@@ -15,6 +15,7 @@
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/move_compare.h"
@@ -165,7 +166,7 @@ void move_begin(struct core *core, int32_t service, int32_t target, enum rule ca
     s->order = core->index;
     core->moves += s->from != NONE && target != NONE;
     if (s->from != NONE && target != NONE &&
-        (core->rules < RULES_SAFE || cause == RULE_MOVE || move_limits_is_trial(cause) ||
+        (core->rules < RULES_SAFE || cause == RULE_MOVE || cause_has(cause, MOVE_IS_TRIAL) ||
          cause == RULE_DENIED))
         move_date(core, s);
     move_limits_spend(core, service);

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
@@ -16,7 +17,7 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
     r->primary = replication_primary(core, r) + 1;
     r->is_planned = promotion_is_planned(core, s);
     r->is_pinned = request != NULL ? request->request.node[0] != '\0'
-                                   : r->is_planned && promotion_is_pinned((enum rule)s->rule);
+                                   : r->is_planned && cause_has((enum rule)s->rule, MOVE_IS_PINNED);
     r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
     r->is_chosen = false;
     r->accepts_loss = request != NULL && request->request.accepts_loss;
@@ -160,9 +161,9 @@ static void choose_member(const struct core *core, const struct replication *r,
                           struct promotion *best)
 {
     const struct service *s = core_service(core, r->service);
-    bool stays =
-        core->rules >= RULES_DATA && s->target == s->from &&
-        (core_member(core, s->from)->verdict != STATE_CRITICAL || s->cause == RULE_ROLE_LEASE);
+    bool stays = core->rules >= RULES_DATA && s->target == s->from &&
+                 (core_member(core, s->from)->verdict != STATE_CRITICAL ||
+                  ledger_was_moved_by(s, RULE_ROLE_LEASE));
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
                                     .is_planned = r->is_planned,
@@ -177,7 +178,7 @@ static void choose_member(const struct core *core, const struct replication *r,
     terms.pinned = NONE;
     terms.except = s->from;
     terms.keeps_site =
-        !site_is_other(core, s->target) && !site_may_be_left(core, s, (enum rule)s->cause);
+        !site_is_other(core, s->target) && !site_may_be_left(core, s, ledger_goal(s).rule);
     promotion_choose(core, r, &terms, best);
 }
 
@@ -189,7 +190,7 @@ static void avoid_loss(const struct core *core, const struct replication *r, str
     struct promotion back;
     if (s->fencing != FENCING_LEASE || best->member == NONE || best->loss == 0 || r->accepts_loss ||
         !is_source_there(core, s) ||
-        (s->cause != RULE_ROLE_LEASE && !core_is_fit(core, s->from, NULL)))
+        (!ledger_was_moved_by(s, RULE_ROLE_LEASE) && !core_is_fit(core, s->from, NULL)))
         return;
     promotion_choose(core, r, &(struct promotion_terms){.pinned = s->from, .except = NONE}, &back);
     if (back.member != NONE && back.loss == 0)

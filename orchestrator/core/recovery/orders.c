@@ -5,7 +5,7 @@
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -29,7 +29,8 @@ static bool may_hold(const struct core *core, const struct vip *vip)
 static int32_t heir_of(const struct core *core, const struct vip *vip)
 {
     const struct service *s = vip->service == NONE ? NULL : core_service(core, vip->service);
-    if (s == NULL || s->phase != PHASE_RELEASING || s->target == NONE || vip->role_grace_ms != 0)
+    if (s == NULL || ledger_awaited(s) != COMMAND_RELEASE || s->target == NONE ||
+        vip->role_grace_ms != 0)
         return NONE;
     int32_t node = core_member(core, s->target)->node;
     bool can = node != vip->holder && may_begin_on(core, node) && vip_would_guard(core, vip, node);
@@ -84,25 +85,53 @@ static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
     }
 }
 
-/* The command of the phase in which this service is, if it has one. */
-static bool phase_order(const struct core *core, const struct service *s, struct order *order)
+/* Fences, addresses and roles have orders of their own, and the other commands only wait. */
+static void emit_command(const struct core *core, const struct ledger_command *command,
+                         core_order_fn *emit, void *data)
 {
-    bool is_started = s->run == RUN_ACTIVE;
-    int32_t member = s->target;
-    if (s->phase == PHASE_STOPPING) {
-        order->kind = is_started ? ORDER_STOP : ORDER_DEMOTE;
-        member = s->from;
-    } else if (s->phase == PHASE_STARTING) {
-        order->kind = is_started ? ORDER_START : ORDER_PROMOTE;
-    } else if (s->phase == PHASE_PREPARING) {
-        order->kind = ORDER_BEFORE;
-    } else if (s->phase == PHASE_COMPARING) {
-        order->kind = ORDER_POSITIONS;
-    } else {
-        return false;
+    if (command->member == NONE)
+        return;
+    const struct member *m = core_member(core, command->member);
+    bool is_started = core_service(core, m->service)->run == RUN_ACTIVE;
+    struct order order = {.id = command->id,
+                          .node = m->node,
+                          .service = m->service,
+                          .vip = NONE,
+                          .deadline_ms = command->deadline_ms};
+    switch (command->kind) {
+    case COMMAND_HOOK:
+        order.kind = ORDER_BEFORE;
+        break;
+    case COMMAND_STOP:
+        order.kind = is_started ? ORDER_STOP : ORDER_DEMOTE;
+        break;
+    case COMMAND_COMPARE:
+        order.kind = ORDER_POSITIONS;
+        break;
+    case COMMAND_START:
+        order.kind = is_started ? ORDER_START : ORDER_PROMOTE;
+        break;
+    case COMMAND_RESTART:
+        order.kind = ORDER_RESTART;
+        break;
+    case COMMAND_REJOIN:
+        order.kind = ORDER_REJOIN;
+        order.is_superseded = rejoin_is_superseded(core, command->member);
+        break;
+    case COMMAND_DETACH:
+        order.kind = ORDER_DETACH;
+        break;
+    case COMMAND_NONE:
+    case COMMAND_CLEAR:
+    case COMMAND_ISOLATE:
+    case COMMAND_FENCE:
+    case COMMAND_RELEASE:
+    case COMMAND_ARM:
+    case COMMAND_GRANT:
+    case COMMAND_CONFIRM:
+        return;
     }
-    order->node = core_member(core, member)->node;
-    return s->phase != PHASE_STARTING || may_begin_on(core, order->node);
+    emit(data, &order);
 }
 
 static void service_orders(const struct core *core, core_order_fn *emit, void *data)
@@ -110,17 +139,17 @@ static void service_orders(const struct core *core, core_order_fn *emit, void *d
     for (int32_t i = stale_next_busy(core, 0); i != NONE; i = stale_next_busy(core, i + 1)) {
         const struct service *s = core_service(core, i);
         const struct service_more *more = core_service_more(core, s);
-        struct order order = {
-            .id = s->order, .service = i, .vip = NONE, .deadline_ms = s->deadline_ms};
-        if (phase_order(core, s, &order))
-            emit(data, &order);
-        if (more->after_order == 0)
-            continue;
-        order.kind = ORDER_AFTER;
-        order.id = more->after_order;
-        order.node = core_member(core, more->after_member)->node;
-        order.deadline_ms = more->after_ms;
-        emit(data, &order);
+        struct ledger_command command = ledger_move_command(s);
+        if (command.kind != COMMAND_START ||
+            may_begin_on(core, core_member(core, command.member)->node))
+            emit_command(core, &command, emit, data);
+        if (more->after_order != 0)
+            emit(data, &(struct order){.kind = ORDER_AFTER,
+                                       .id = more->after_order,
+                                       .node = core_member(core, more->after_member)->node,
+                                       .service = i,
+                                       .vip = NONE,
+                                       .deadline_ms = more->after_ms});
     }
 }
 
@@ -128,22 +157,11 @@ static void restart_orders_of(const struct core *core, const struct service *s, 
                               void *data)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct member *m = core_member(core, i);
-        bool is_restart = m->step == STEP_RESTARTING;
-        if (!activity_is_command(m) || !may_begin_on(core, m->node))
+        if (!ledger_is_busy(core_member(core, i)) ||
+            !may_begin_on(core, core_member(core, i)->node))
             continue;
-        struct order order = {.kind = is_restart                  ? ORDER_RESTART
-                                      : m->step == STEP_REJOINING ? ORDER_REJOIN
-                                      : m->step == STEP_DETACHING ? ORDER_DETACH
-                                      : s->run == RUN_ACTIVE      ? ORDER_STOP
-                                                                  : ORDER_DEMOTE,
-                              .id = core_member_more(core, m)->order,
-                              .is_superseded = rejoin_is_superseded(core, i),
-                              .node = m->node,
-                              .service = m->service,
-                              .vip = NONE,
-                              .deadline_ms = m->wake_ms};
-        emit(data, &order);
+        struct ledger_command command = ledger_member_command(core, i);
+        emit_command(core, &command, emit, data);
     }
 }
 

@@ -2,7 +2,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -212,11 +213,12 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     const struct service *s = core_service(core, m->service);
     struct member_probe *p = change(core, member);
     bool is_managed = s->active == member && !s->is_observed;
-    if (is_managed && (p->instance != INSTANCE_ABSENT ||
-                       (p->monitor == MONITOR_NONE && s->phase != PHASE_STEADY)))
+    if (is_managed &&
+        (p->instance != INSTANCE_ABSENT || (p->monitor == MONITOR_NONE && ledger_is_moving(s))))
         set_instance(core, member, INSTANCE_MANAGED, effects);
     p->was_down &= !is_managed;
-    if (is_managed || m->step == STEP_STOPPING || !node_is_reached(core_node(core, m->node))) {
+    if (is_managed || ledger_running(m) == COMMAND_STOP ||
+        !node_is_reached(core_node(core, m->node))) {
         p->due_ms = p->order != 0 ? core->at_ms : p->due_ms;
         p->order = 0;
         return;
@@ -242,9 +244,9 @@ static void review_replica(struct core *core, const struct replication *r, int32
         p->instance = INSTANCE_MANAGED;
         p->due_ms = s->active == NONE ? 0 : core->at_ms + BOOTING_MS;
     }
-    if (s->active == member || core_member(core, member)->step == STEP_STOPPING)
+    if (s->active == member || ledger_running(core_member(core, member)) == COMMAND_STOP)
         p->due_ms = 0;
-    if (core->at_ms >= p->due_ms || s->active == NONE || s->phase != PHASE_STEADY ||
+    if (core->at_ms >= p->due_ms || s->active == NONE || ledger_is_moving(s) ||
         replication_replica(core, r, member)->position.role != POSITION_PRIMARY ||
         replication_replica(core, r, s->active)->position.role != POSITION_PRIMARY)
         return;
@@ -374,7 +376,7 @@ void probe_note_boot(struct core *core, int32_t node)
 
 bool probe_is_repromoting(const struct service *s)
 {
-    return s->cause == RULE_PROBE_FIRST && s->target == s->from;
+    return ledger_was_moved_by(s, RULE_PROBE_FIRST) && s->target == s->from;
 }
 
 /* ONE-PRIMARY: the member may have booted as a master, and such a move has not demoted it. */
@@ -398,7 +400,7 @@ void probe_assume_managed(struct core *core)
     for (int32_t i = 0; i < core_member_count(core); i++) {
         const struct service *s = core_service(core, core_member(core, i)->service);
         if (has_roles(core, s) && !s->is_observed &&
-            (s->active != NONE || s->from != NONE || s->phase != PHASE_STEADY))
+            (s->active != NONE || s->from != NONE || ledger_is_moving(s)))
             change(core, i)->instance = INSTANCE_MANAGED;
     }
 }

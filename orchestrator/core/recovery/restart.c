@@ -7,6 +7,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
@@ -315,7 +316,7 @@ static const char *find_obstacle(const struct core *core, int32_t member)
         return "a recovery is in progress; try again in a moment";
     if (s->run == RUN_ACTIVE && s->active != member)
         return "it runs on the active member only";
-    if (s->is_stop_failed || unconfirmed_stop_find(core, s) != NONE ||
+    if (s->is_stop_failed || ledger_find_leftover(core, s) != NONE ||
         role_lease_has_expired(core, member))
         return "a stop of the service has not been confirmed";
     if (instances_restart_activates(core, member) &&

@@ -5,6 +5,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 
 #include <string.h>
@@ -26,10 +27,10 @@ static struct member *member_of(const struct core *core, const struct vip *vip)
 
 static int32_t find_place(const struct core *core, const struct service *s)
 {
-    bool is_arriving = s->phase == PHASE_ARMING || s->phase == PHASE_ACQUIRING_FIRST;
-    int32_t member = is_arriving ? s->target : s->active;
-    if (member == NONE || s->is_observed || s->phase == PHASE_ISOLATING ||
-        s->phase == PHASE_RELEASING || s->phase == PHASE_COMPARING)
+    enum command_kind awaited = ledger_awaited(s);
+    int32_t member = ledger_progress(s) == GOAL_BETWEEN ? s->target : s->active;
+    if (member == NONE || s->is_observed || awaited == COMMAND_ISOLATE ||
+        awaited == COMMAND_RELEASE || awaited == COMMAND_COMPARE)
         return NONE;
     return core_member(core, member)->node;
 }
@@ -128,9 +129,9 @@ static void release(struct core *core, const struct service *s, struct vip *vip,
                     struct effects *effects)
 {
     const struct member *m = member_of(core, vip);
-    bool may_be_active = s->phase == PHASE_ISOLATING ||
+    bool may_be_active = ledger_awaited(s) == COMMAND_ISOLATE ||
                          (m != NULL && core_member_more(core, m)->unconfirmed_stop_ms != 0);
-    if (s->phase != PHASE_ISOLATING || has_node_changed(core, vip))
+    if (ledger_awaited(s) != COMMAND_ISOLATE || has_node_changed(core, vip))
         forget_arming(vip);
     vip->role.dismisses = s->is_observed || !may_be_active || vip->holder == find_place(core, s);
     vip->role.is_open = false;
@@ -172,7 +173,7 @@ static bool advance_held(struct core *core, struct vip *vip, struct effects *eff
 /* A role that may have expired is kept, because the recovery after the pause depends on it. */
 static bool can_rest(const struct core *core, const struct service *s, const struct vip *vip)
 {
-    return s->phase == PHASE_STEADY && vip->phase == VIP_HELD && !vip->role.is_open &&
+    return !ledger_is_moving(s) && vip->phase == VIP_HELD && !vip->role.is_open &&
            vip->role.order >= vip->order && vip->role.arming != ARMING_EXPIRED &&
            node_is_reached(core_node(core, vip->holder));
 }
@@ -182,7 +183,7 @@ bool role_lease_advance(struct core *core, const struct service *s, enum role_du
 {
     struct vip *vip = role_lease_of(core, s);
     int32_t node = find_place(core, s);
-    bool is_leaving = s->phase == PHASE_STOPPING || s->phase == PHASE_FENCING;
+    bool is_leaving = ledger_awaited(s) == COMMAND_STOP || ledger_awaited(s) == COMMAND_FENCE;
     /* A released lease proves nothing about what is started afterwards. */
     if (node != NONE && !is_leaving && is_released(vip))
         vip->role.arming = ARMING_NONE;
@@ -201,7 +202,7 @@ bool role_lease_advance(struct core *core, const struct service *s, enum role_du
     if (vip->phase != VIP_FREE)
         return advance_held(core, vip, effects);
     if (node == NONE || !node_is_reached(core_node(core, node)) ||
-        (s->phase == PHASE_STEADY && duty != ROLE_WANTED) || !vip_address_is_free(core, vip))
+        (!ledger_is_moving(s) && duty != ROLE_WANTED) || !vip_address_is_free(core, vip))
         return false;
     forget_arming(vip);
     vip_grant(core, vip, node, effects);
@@ -231,7 +232,7 @@ static bool is_armed_for(const struct core *core, const struct vip *vip, int32_t
 {
     const struct service *s = core_service(core, vip->service);
     if (is_released(vip))
-        return is_armed(vip) && s->phase != PHASE_STEADY && s->from == member;
+        return is_armed(vip) && ledger_is_moving(s) && s->from == member;
     return is_armed(vip) && vip->holder == core_member(core, member)->node &&
            !has_node_changed(core, vip);
 }

@@ -1,6 +1,7 @@
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
@@ -66,15 +67,6 @@ void unconfirmed_stop_forget(struct core *core, int32_t member)
     unconfirmed_stop_forget_failures(core, core_member(core, member));
 }
 
-/* What an open move begins and ends is for that to stop. */
-static bool may_run(const struct core *core, const struct service *s, int32_t member)
-{
-    bool is_moving = s->phase != PHASE_STEADY && (member == s->from || member == s->target);
-    return core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0 &&
-           service_has_stop(s) && !s->is_spread && !s->is_observed && member != s->active &&
-           !is_moving;
-}
-
 /* Is an idle member to be stopped now? If only time is missing, *wake_ms tells when. */
 static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
 {
@@ -84,7 +76,7 @@ static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
     int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
     bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
     bool is_spared = core->rules < RULES_SAFE_MAINTENANCE && node_of(core, m)->in_maintenance;
-    if (!may_run(core, s, member) || !can_be_asked(core, m) || is_spared ||
+    if (!ledger_needs_stop(core, member) || !can_be_asked(core, m) || is_spared ||
         decide_is_held(core, m->node, m->service, NULL, &d) ||
         (!is_asked && !decide_is_allowed(core, m->service, NULL, &d)))
         return false;
@@ -174,12 +166,4 @@ bool unconfirmed_stop_comes_first(const struct core *core, const struct service 
             return true;
     }
     return false;
-}
-
-int32_t unconfirmed_stop_find(const struct core *core, const struct service *s)
-{
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (may_run(core, s, i) && can_be_asked(core, core_member(core, i)))
-            return i;
-    return NONE;
 }

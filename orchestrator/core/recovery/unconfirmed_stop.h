@@ -35,7 +35,4 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
 /* Is one of its members being stopped, or about to be? */
 bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s);
 
-/* A member that may run, is not meant to, and whose node is there to be asked; NONE. */
-int32_t unconfirmed_stop_find(const struct core *core, const struct service *s);
-
 #endif

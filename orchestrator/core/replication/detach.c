@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/pause.h"
 
 struct replication *detach_of(const struct core *core, int32_t service)
@@ -52,7 +53,7 @@ void detach_review(struct core *core, struct replication *r)
     if (r->detaching != DETACHING_OPEN)
         return;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (core_member(core, i)->step == STEP_DETACHING)
+        if (ledger_running(core_member(core, i)) == COMMAND_DETACH)
             return;
         done += replication_replica(core, r, i)->link == LINK_DETACHED;
         due += replication_replica(core, r, i)->link == LINK_DUE && can_be_asked(core, i);
@@ -79,7 +80,8 @@ bool detach_begin(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    const struct replication *r = s->phase == PHASE_ISOLATING ? detach_of(core, m->service) : NULL;
+    const struct replication *r =
+        ledger_awaited(s) == COMMAND_ISOLATE ? detach_of(core, m->service) : NULL;
     char name[ID_SIZE];
     if (r == NULL || r->detaching != DETACHING_OPEN || !can_be_asked(core, member))
         return false;
@@ -89,9 +91,7 @@ bool detach_begin(struct core *core, int32_t member, struct effects *effects)
     replica->link = LINK_UNKNOWN;
     replica->rejoin_ms = core->at_ms; /* It needs that also if the old primary stays. */
     replica->rejoin_tries = 0;
-    core_change_member(core, m)->order = core->index;
-    m->step = STEP_DETACHING;
-    m->wake_ms = core->at_ms + (int64_t)r->detach_timeout_ms + ORDER_SLACK_MS;
+    ledger_open(core, m, COMMAND_DETACH, r->detach_timeout_ms);
     journal_add(effects, SEVERITY_INFO, EVENT_ORDER, journal_member(core, member, name),
                 "detach it from %s", core_node_of(core, s->from)->name);
     return true;
@@ -104,8 +104,7 @@ static void end_detach(struct core *core, int32_t member, const char *failure,
     struct member *m = core_member(core, member);
     const struct replication *r = replication_of(core, m->service);
     char name[ID_SIZE];
-    m->step = STEP_IDLE;
-    m->wake_ms = NEVER_MS;
+    ledger_close(m);
     journal_add(effects, failure == NULL ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_OUTCOME,
                 journal_member(core, member, name), "detach: %s%s",
                 failure == NULL ? "done" : "failed: ", failure == NULL ? "" : failure);
@@ -122,7 +121,7 @@ bool detach_advance(struct core *core, int32_t member, struct effects *effects)
         end_detach(core, member, "its node is unreachable", effects);
     else if (core->at_ms >= m->wake_ms)
         end_detach(core, member, "no answer in time", effects);
-    return m->step == STEP_IDLE;
+    return !ledger_is_busy(m);
 }
 
 void detach_outcome(struct core *core, int32_t member, const struct fact *f,

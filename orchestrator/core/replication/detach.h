@@ -22,7 +22,7 @@ void detach_review(struct core *core, struct replication *r);
 /* Might the old primary still send writes to standbys that are not detached? */
 bool detach_is_relied_on(const struct core *core, const struct replication *r);
 
-/* These are for STEP_DETACHING. The first two return whether the step has begun, or ended. */
+/* These are for COMMAND_DETACH. The first two return whether it has begun, or ended. */
 bool detach_begin(struct core *core, int32_t member, struct effects *effects);
 bool detach_advance(struct core *core, int32_t member, struct effects *effects);
 void detach_outcome(struct core *core, int32_t member, const struct fact *f,

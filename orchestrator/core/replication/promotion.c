@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/detach.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
@@ -80,7 +81,7 @@ static bool is_witness(const struct judge *j, int32_t member)
     replication_drop_errant(j->core, j->r, member, &p);
     bool must_rejoin = j->core->rules >= RULES_ALONE &&
                        (replication_replica(j->core, j->r, member)->rejoin_ms != 0 ||
-                        core_member(j->core, member)->step == STEP_REJOINING);
+                        ledger_running(core_member(j->core, member)) == COMMAND_REJOIN);
     if (j->core->rules >= RULES_DATA && (j->r->synchronous > 0 || must_rejoin) && j->has_final &&
         position_has_diverged(&p, position_of(j, j->primary)))
         return false;
@@ -367,8 +368,8 @@ void promotion_choose(const struct core *core, const struct replication *r,
                       .is_detached = detach_is_relied_on(core, r)};
     struct promotion acceptable = {.member = NONE};
     char reasons[LINE_SIZE] = "";
-    j.is_live = s->phase == PHASE_STEADY && s->active != NONE &&
-                position_of(&j, s->active)->is_known && !replication_is_read_only(core, r->service);
+    j.is_live = !ledger_is_moving(s) && s->active != NONE && position_of(&j, s->active)->is_known &&
+                !replication_is_read_only(core, r->service);
     *promotion = (struct promotion){.member = NONE};
     for (int32_t i = j.first; i < j.end; i++) {
         struct finding f = {.is_acceptable = false};
@@ -429,7 +430,7 @@ static int32_t keep_site(const struct core *core, const struct replication *r,
                          struct decision *d)
 {
     struct promotion near;
-    if (core->rules < RULES_NEAR || cause == RULE_DENIED || terms.is_planned ||
+    if (core->rules < RULES_NEAR || cause_has(cause, MOVE_IGNORES_NEAR) || terms.is_planned ||
         !site_is_other(core, best) || site_may_be_left(core, core_service(core, r->service), cause))
         return best;
     bool takes_any = site_bars_move(core, best, cause, d);
@@ -450,7 +451,7 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     char wait[32];
     if (r == NULL || *target == s->active)
         return true;
-    struct promotion_terms terms = {.pinned = promotion_is_pinned(cause) ? *target : NONE,
+    struct promotion_terms terms = {.pinned = cause_has(cause, MOVE_IS_PINNED) ? *target : NONE,
                                     .except = s->active,
                                     .is_planned = promotion_is_planned(core, s)};
     if (terms.is_planned && r->retry_ms > core->at_ms) {
@@ -467,8 +468,8 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     promotion_choose(core, r, &terms, &promotion);
     if (promotion.member != NONE)
         *target = keep_site(core, r, terms, cause, promotion.member, d);
-    else if (cause == RULE_MOVE && !terms.is_planned && fit_is_again(core, s->active) &&
-             may_have_everything(core, r, s->active))
+    else if (cause_has(cause, MOVE_MAY_REPEAT) && !terms.is_planned &&
+             fit_is_again(core, s->active) && may_have_everything(core, r, s->active))
         *target = s->active;
     else {
         rule_decide(d, trace, RULE_NEWEST_DATA, "%s", promotion.why);

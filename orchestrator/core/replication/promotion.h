@@ -29,13 +29,6 @@ bool promotion_has_final(const struct core *core, const struct replication *r);
 /* Does the active member work, so that a move away from it is a planned one? */
 bool promotion_is_planned(const struct core *core, const struct service *s);
 
-/* Is a move for this cause of use only if it goes to the intended member? */
-static inline bool promotion_is_pinned(enum rule cause)
-{
-    return cause == RULE_FAILBACK || cause == RULE_SITE_RETURN || cause == RULE_BETTER_MEMBER ||
-           cause == RULE_PROVIDER;
-}
-
 /* Is the active member read-only, and so complete that it is best promoted again? */
 bool promotion_can_stay(const struct core *core, int32_t service);
 

@@ -1,6 +1,7 @@
 #include "orchestrator/core/replication/rejoin.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -13,9 +14,7 @@
 static bool has_primary(const struct core *core, const struct service *s,
                         const struct replica *replica)
 {
-    bool is_promoted =
-        s->phase == PHASE_STEADY || s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
-    return is_promoted && s->active != NONE && !s->is_observed &&
+    return ledger_progress(s) >= GOAL_STARTED && s->active != NONE && !s->is_observed &&
            core_member(core, s->active)->verdict != STATE_CRITICAL &&
            (node_takes_commands(core_node_of(core, s->active)) ||
             (replica->link >= LINK_UNKNOWN &&
@@ -71,9 +70,7 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     }
     replica->rejoin_ms = 0; /* a promotion in the meantime sets it again */
     replica->link = LINK_ATTACHED;
-    core_change_member(core, m)->order = core->index;
-    m->step = STEP_REJOINING;
-    m->wake_ms = core->at_ms + (int64_t)r->rejoin_timeout_ms + ORDER_SLACK_MS;
+    ledger_open(core, m, COMMAND_REJOIN, r->rejoin_timeout_ms);
     journal_add(effects, SEVERITY_INFO, EVENT_ORDER, journal_member(core, member, name),
                 "rejoin it as a standby of %s", core_node_of(core, s->active)->name);
     return true;
@@ -83,7 +80,7 @@ bool rejoin_is_superseded(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct replication *r = replication_of(core, m->service);
-    return m->step == STEP_REJOINING && r != NULL &&
+    return ledger_running(m) == COMMAND_REJOIN && r != NULL &&
            (replication_replica(core, r, member)->rejoin_ms != 0 || r->lost.is_known ||
             core_member_more(core, m)->order < core->parting.term_index);
 }
@@ -95,8 +92,7 @@ static void end_rejoin(struct core *core, int32_t member, const char *failure,
     struct member *m = core_member(core, member);
     const struct replication *r = replication_of(core, m->service);
     char name[ID_SIZE];
-    m->step = STEP_IDLE;
-    m->wake_ms = NEVER_MS;
+    ledger_close(m);
     journal_add(effects, failure == NULL ? SEVERITY_INFO : SEVERITY_ERROR, EVENT_OUTCOME,
                 journal_member(core, member, name), "rejoin: %s%s",
                 failure == NULL ? "done" : "failed: ", failure == NULL ? "" : failure);
@@ -124,7 +120,7 @@ bool rejoin_advance(struct core *core, int32_t member, struct effects *effects)
         end_rejoin(core, member, "its node is unreachable", effects);
     else if (core->at_ms >= m->wake_ms)
         end_rejoin(core, member, "no answer in time", effects);
-    return m->step == STEP_IDLE;
+    return !ledger_is_busy(m);
 }
 
 void rejoin_outcome(struct core *core, int32_t member, const struct fact *f,

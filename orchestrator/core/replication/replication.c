@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -79,7 +80,7 @@ static void store_seen_rules_15(struct core *core, struct replication *r, int32_
     if (position_parse_rules_15(report->written, &seen) != NULL || seen_ms < r->seen_ms)
         return;
     if (r->seen.is_known && position_missing(&seen, &r->seen) > 0) {
-        if (s->phase != PHASE_STEADY || !now->is_known || position_missing(now, &r->seen) == 0)
+        if (ledger_is_moving(s) || !now->is_known || position_missing(now, &r->seen) == 0)
             return;
         journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s),
                     "the position of the primary on %s went back: it has lost or replaced data",
@@ -143,7 +144,7 @@ static bool note_reading(const struct core *core, struct replication *r, const s
                          int64_t read_ms, struct effects *effects)
 {
     const struct service *s = core_service(core, r->service);
-    bool is_promoted = s->phase != PHASE_STARTING && read_ms >= s->since_ms;
+    bool is_promoted = ledger_awaited(s) != COMMAND_START && read_ms >= s->since_ms;
     if (!p->is_known || p->role == POSITION_STANDBY ||
         (p->role != POSITION_PRIMARY && !is_promoted))
         return false;
@@ -283,8 +284,7 @@ static void compare_members(const struct core *core, struct replication *r, int6
                             const struct position before[], struct effects *effects)
 {
     const struct service *s = core_service(core, r->service);
-    bool is_in_office = s->phase == PHASE_STARTING || s->phase == PHASE_ACQUIRING ||
-                        s->phase == PHASE_VERIFYING || s->phase == PHASE_STEADY;
+    bool is_in_office = ledger_progress(s) >= GOAL_STARTING;
     if (s->active == NONE || read_ms < core->leads_ms)
         return;
     const struct position *now = &replication_replica(core, r, s->active)->position;
@@ -330,7 +330,7 @@ static void apply_member(struct core *core, struct replication *r, const struct 
                        report->written[0] == '\0' && r->seen_ms <= core->leads_ms;
     r->is_unwatched &= !replica->position.is_known;
     bool is_before_promotion =
-        s->phase == PHASE_STARTING || core->at_ms - f->positions.age_ms < s->since_ms;
+        ledger_awaited(s) == COMMAND_START || core->at_ms - f->positions.age_ms < s->since_ms;
     if (f->positions.order == 0 && is_before_promotion &&
         replica->position.role == POSITION_STANDBY)
         replica->position.role = POSITION_ANY_ROLE;
@@ -358,7 +358,7 @@ void replication_apply(struct core *core, const struct fact *f, bool is_held,
         return;
     const struct service *s = core_service(core, service);
     /* A hold suspends the comparison, but the person who ends it needs current positions. */
-    bool is_answer = s->phase == PHASE_COMPARING && (f->positions.order != 0 || !is_held);
+    bool is_answer = ledger_awaited(s) == COMMAND_COMPARE && (f->positions.order != 0 || !is_held);
     if (f->positions.order != (is_answer ? s->order : 0))
         return;
     struct position before[REPLICAS_MAX] = {{.is_known = false}};

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -32,8 +33,9 @@ static bool needs_old_primary(const struct core *core, const struct replication 
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         bool is_leaving = core->rules >= RULES_ALONE && shutdown_has_begun(core_node_of(core, i));
-        if ((!r->is_planned || is_leaving) && (replication_replica(core, r, i)->rejoin_ms != 0 ||
-                                               core_member(core, i)->step == STEP_REJOINING))
+        if ((!r->is_planned || is_leaving) &&
+            (replication_replica(core, r, i)->rejoin_ms != 0 ||
+             ledger_running(core_member(core, i)) == COMMAND_REJOIN))
             return true;
     }
     return false;
@@ -60,7 +62,7 @@ static bool is_first_rejoin_open(const struct core *core, const struct replicati
 {
     const struct service *s = core_service(core, r->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->step == STEP_REJOINING &&
+        if (ledger_running(core_member(core, i)) == COMMAND_REJOIN &&
             replication_replica(core, r, i)->rejoin_tries == 0)
             return core->at_ms < r->promoted_ms + REJOIN_EXPECTED_MS;
     return false;
@@ -76,9 +78,8 @@ static int64_t critical_ms(const struct replication *r)
 static bool shows_no_writes(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
-    bool is_arriving = s->phase == PHASE_ACQUIRING || s->phase == PHASE_VERIFYING;
-    if (s->active == NONE ||
-        (s->phase != PHASE_STEADY && !(is_arriving && needs_old_primary(core, r))))
+    if (s->active == NONE || ledger_progress(s) < GOAL_STARTED ||
+        (ledger_is_moving(s) && !needs_old_primary(core, r)))
         return false;
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
@@ -272,7 +273,7 @@ static bool write_errant(const struct core *core, const struct replication *r, c
 {
     const struct service *s = core_service(core, r->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        if (core_member(core, i)->step == STEP_REJOINING ||
+        if (ledger_running(core_member(core, i)) == COMMAND_REJOIN ||
             (!replication_drop_errant(core, r, i, NULL) && !has_forked(core, r, i)))
             continue;
         text_format(text, LINE_SIZE,
@@ -323,7 +324,7 @@ const char *replication_problem(const struct core *core, int32_t service, char t
 {
     const struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
-    if (r == NULL || !r->is_reported || s->phase != PHASE_STEADY || s->active == NONE)
+    if (r == NULL || !r->is_reported || ledger_is_moving(s) || s->active == NONE)
         return scores_problem(core, s, text);
     if (core_service_more(core, s)->is_contested)
         return data_hold_describe_copies(core, service, text);

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/state/stale.h"
 
 static const struct member_more *more_of(const struct core *core, int32_t member)
@@ -92,7 +93,7 @@ int scores_compare(const struct core *core, int32_t a, int32_t b)
 
 const char *scores_problem(const struct core *core, const struct service *s, char text[LINE_SIZE])
 {
-    if (!s->has_scores || s->phase != PHASE_STEADY || s->active == NONE)
+    if (!s->has_scores || ledger_is_moving(s) || s->active == NONE)
         return NULL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != s->active && core_member(core, i)->verdict <= STATE_WARNING &&

@@ -1,6 +1,7 @@
 #include "orchestrator/core/replication/standbys.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 
 uint32_t standbys_needed(const struct core *core, int32_t member)
@@ -19,7 +20,8 @@ bool standbys_must_rejoin(const struct core *core, int32_t member)
     const struct replication *r = replication_of(core, m->service);
     if (r == NULL || r->rejoin_timeout_ms == 0 || core_service(core, m->service)->is_observed)
         return false;
-    return m->step == STEP_REJOINING || replication_replica(core, r, member)->rejoin_ms != 0;
+    return ledger_running(m) == COMMAND_REJOIN ||
+           replication_replica(core, r, member)->rejoin_ms != 0;
 }
 
 /* Why this member cannot be counted on for commits; NULL: it can. */
@@ -30,7 +32,7 @@ static const char *flaw_of(const struct core *core, int32_t member, char text[TE
         return m->verdict == STATE_CRITICAL ? "it is critical" : "its state is unknown";
     if (member == core_service(core, m->service)->active)
         return NULL;
-    if (m->step != STEP_IDLE || standbys_must_rejoin(core, member))
+    if (ledger_is_busy(m) || standbys_must_rejoin(core, member))
         return "it does not follow the primary yet";
     return replication_is_behind(core, member, text) ? text : NULL;
 }
@@ -93,7 +95,7 @@ bool standbys_include_primary(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
-    if (r == NULL || s->phase != PHASE_STEADY || s->active == NONE)
+    if (r == NULL || ledger_is_moving(s) || s->active == NONE)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != s->active && replication_replica(core, r, i)->position.role == POSITION_PRIMARY)

@@ -1,4 +1,5 @@
 /* How many members of a service work, and how many have to. */
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/membership.h"
 
@@ -38,6 +39,6 @@ bool dependency_is_up(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     if (s->is_spread)
         return dependency_count_working(core, s) >= dependency_count_needed(core, s);
-    return s->phase == PHASE_STEADY && s->active != NONE &&
+    return !ledger_is_moving(s) && s->active != NONE &&
            core_member(core, s->active)->verdict != STATE_CRITICAL;
 }

@@ -4,6 +4,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -74,7 +76,7 @@ static bool may_retry(const struct core *core, const struct vip *vip, const stru
 {
     int32_t head = dependency_head(core, vip->service);
     for (int32_t s = head; s != NONE; s = next_in_group(core, head, s))
-        if (fit_has_data(core, s))
+        if (service_data(core, s).has_primary)
             return false;
     return !is_partial(check);
 }
@@ -128,7 +130,7 @@ static const char *find_delay(const struct core *core, const struct vip *vip,
                               const struct check *check, struct decision *d)
 {
     int64_t due_ms = confirmed_ms(core, vip, check);
-    if (core->at_ms < due_ms || core_member(core, holder_of(core, vip))->step != STEP_IDLE ||
+    if (core->at_ms < due_ms || ledger_is_busy(core_member(core, holder_of(core, vip))) ||
         (is_partial(check) && core_check_more(core, check)->partial.failing != FAILING_CLEARLY)) {
         rule_wake(d, due_ms > core->at_ms ? due_ms : NEVER_MS);
         return _("waiting for further results");
@@ -240,7 +242,7 @@ void address_check_note_move(struct core *core, int32_t head)
 const char *address_check_problem(const struct core *core, const struct service *s,
                                   char text[LINE_SIZE])
 {
-    if (s->cause != RULE_ADDRESS_CHECK || s->from == NONE || s->from == s->active ||
+    if (!ledger_was_moved_by(s, RULE_ADDRESS_CHECK) || s->from == NONE || s->from == s->active ||
         core_member_more(core, core_member(core, s->from))->left_until_ms <= core->at_ms)
         return NULL;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/partial.h"
@@ -72,8 +73,9 @@ static bool may_return(const struct core *core, int32_t member, int32_t left)
     const struct service *s = core_service(core, core_member(core, member)->service);
     const struct member_more *more = core_member_more(core, core_member(core, left));
     struct share share = share_of(core, member);
-    bool was_compared = s->is_spread ? s->cause != RULE_ADDRESS_CHECK
-                                     : s->cause == RULE_BETTER_MEMBER && s->from == left;
+    bool was_compared = s->is_spread
+                            ? !ledger_was_moved_by(s, RULE_ADDRESS_CHECK)
+                            : ledger_was_moved_by(s, RULE_BETTER_MEMBER) && s->from == left;
     if (!was_compared || share.proven == 0 || was_left(core, member) ||
         share_of(core, left).has_figure)
         return false;

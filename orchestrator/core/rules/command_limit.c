@@ -1,6 +1,7 @@
 #include "orchestrator/core/rules/command_limit.h"
 
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/state/stale.h"
 
 static void count_service(struct core *core, const struct service *s)
@@ -72,7 +73,7 @@ static bool may_begin_command(const struct core *core, const struct service *s)
 /* A service also has the rule of its active member, if that waits for a restart. */
 static bool awaits_handover(const struct core *core, const struct service *s)
 {
-    return s->rule == RULE_BUSY && s->phase == PHASE_STEADY && s->active != NONE &&
+    return s->rule == RULE_BUSY && !ledger_is_moving(s) && s->active != NONE &&
            !activity_moves_by_command(s) && core_member(core, s->active)->rule != RULE_BUSY;
 }
 

@@ -4,21 +4,11 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 
 #include <string.h>
-
-static bool needs_confirmed_stop(const struct service *s)
-{
-    return s->fencing == FENCING_REQUIRED || (service_has_stop(s) && s->fencing != FENCING_NONE);
-}
-
-bool service_has_data(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    return !s->is_observed && !s->is_spread &&
-           (needs_confirmed_stop(s) || replication_of(core, service) != NULL);
-}
 
 static bool is_contested(const struct core *core, int32_t service)
 {
@@ -29,7 +19,7 @@ bool data_hold_applies(const struct core *core, int32_t service)
 {
     return service != NONE &&
            (core->parting.hold != DATA_HOLD_NONE || is_contested(core, service)) &&
-           service_has_data(core, service);
+           service_data(core, service).is_guarded;
 }
 
 bool data_hold_decides(const struct core *core, int32_t service, struct rule_trace *trace,
@@ -61,7 +51,7 @@ bool data_hold_may_restore(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     if (!data_hold_applies(core, service) || core->parting.hold == DATA_HOLD_RIVAL ||
         is_contested(core, service) || !service_has_stop(s) || s->fencing == FENCING_NONE ||
-        s->phase != PHASE_STEADY || s->active == NONE)
+        ledger_is_moving(s) || s->active == NONE)
         return false;
     const struct node *node = core_node_of(core, s->active);
     const struct replication *r = replication_of(core, service);
@@ -102,7 +92,7 @@ void data_hold_postpone(struct core *core, struct service *s, bool renews_all)
         core_change_service(core, s)->after_ms = until_ms;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         struct member *m = core_member(core, i);
-        if (m->step == STEP_IDLE)
+        if (!ledger_is_busy(m))
             m->wake_ms = NEVER_MS;
         else if (m->wake_ms <= due_ms)
             m->wake_ms = until_ms;
@@ -132,7 +122,7 @@ bool data_hold_covers(const struct core *core, const struct order *order)
 
 bool data_hold_restrict(const struct core *core, struct order *order)
 {
-    if (order->service == NONE || !service_has_data(core, order->service))
+    if (order->service == NONE || !service_data(core, order->service).is_guarded)
         return order->kind != ORDER_FENCE;
     order->acquire = order->is_missed = false;
     return order->vip != NONE;
@@ -155,7 +145,7 @@ int32_t data_hold_find_spared(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
-    if (r->rejoin_timeout_ms == 0 || s->phase != PHASE_STEADY || data_hold_applies(core, service))
+    if (r->rejoin_timeout_ms == 0 || ledger_is_moving(s) || data_hold_applies(core, service))
         return NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (i != s->active && replication_replica(core, r, i)->rejoin_ms != 0 &&

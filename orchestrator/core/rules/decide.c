@@ -6,7 +6,8 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/foreign_address.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
@@ -551,7 +552,7 @@ void decide_service(const struct core *core, int32_t service, struct rule_trace 
         decide_place(core, service, trace, d);
         return;
     }
-    int32_t leftover = unconfirmed_stop_find(core, s);
+    int32_t leftover = ledger_find_leftover(core, s);
     if (leftover == NONE)
         rule_pass(trace, RULE_RECOVERY_OPEN, "no action is in progress");
     else

@@ -1,4 +1,5 @@
 /* Should a member be restarted? */
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 
@@ -78,7 +79,7 @@ static bool awaits_move(const struct core *core, int32_t member)
     const struct service *head = core_service(core, dependency_head(core, m->service));
     struct decision unused = {.wake_ms = NEVER_MS};
     char why[LINE_SIZE];
-    if (head->phase != PHASE_STEADY || (!s->is_spread && s->active == NONE))
+    if (ledger_is_moving(head) || (!s->is_spread && s->active == NONE))
         return true;
     if (!s->is_spread && s->active != member)
         return core_member(core, s->active)->verdict == STATE_CRITICAL;
@@ -125,9 +126,9 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
     const struct member *m = core_member(core, member);
     char text[LINE_SIZE], evidence[TEXT_SIZE];
     *d = (struct decision){.target = NONE, .wake_ms = NEVER_MS};
-    if (m->step != STEP_IDLE) {
+    if (ledger_is_busy(m)) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, member)->name,
-                    step_help(m->step));
+                    ledger_member_help(m));
         return;
     }
     int32_t restarted = restart_order_find_waiting(core, m->service);

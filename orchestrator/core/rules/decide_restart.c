@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -66,7 +67,7 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     char wait[32];
     if (!s->can_restart)
         return _("no restart command is configured");
-    if (s->phase != PHASE_STEADY)
+    if (ledger_is_moving(s))
         return _("the service is being moved");
     if (role_lease_has_expired(core, member))
         return _("the lease of its role has expired");

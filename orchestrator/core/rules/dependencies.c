@@ -1,5 +1,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 
+#include "orchestrator/core/ledger/ledger.h"
+
 /* Rule 28: where a service is that is only observed is told, and may not be so. What acts has
  * nothing to do with it. */
 static bool minds(const struct core *core, int32_t service, int32_t other)
@@ -45,13 +47,13 @@ bool dependency_follows_failover(const struct core *core, const struct service *
 {
     const struct member *from = core_member(core, s->from);
     const struct service *head = core_service(core, dependency_head(core, from->service));
-    bool is_failure = head->cause == RULE_MOVE || head->cause == RULE_OUT_OF_REACH;
-    bool is_moving = head->phase != PHASE_STEADY;
-    int32_t to = is_moving ? head->target : head->active;
-    if (core->rules < RULES_HEALTH || head == s || !is_failure || head->from == NONE)
+    struct ledger_goal goal = ledger_goal(head);
+    if (core->rules < RULES_HEALTH || head == s || goal.urgency != MOVE_FAILURE ||
+        goal.origin == NONE)
         return false;
-    return core_member(core, head->from)->node == from->node && to != NONE && to != head->from &&
-           (is_moving || from->verdict == STATE_CRITICAL);
+    return core_member(core, goal.origin)->node == from->node && goal.member != NONE &&
+           goal.member != goal.origin &&
+           (ledger_is_moving(head) || from->verdict == STATE_CRITICAL);
 }
 
 static bool has_tie(const struct core *core, int32_t service, enum dependency_kind kind,
@@ -86,7 +88,7 @@ bool dependency_is_on(const struct core *core, int32_t service, int32_t node)
     const struct service *s = core_service(core, service);
     if (s->active != NONE && core_member(core, s->active)->node == node)
         return true;
-    if (s->phase != PHASE_STEADY && s->target != NONE && core_member(core, s->target)->node == node)
+    if (ledger_is_moving(s) && s->target != NONE && core_member(core, s->target)->node == node)
         return true;
     for (int32_t i = s->vips; i != NONE && s->is_spread; i = core_vip(core, i)->next)
         if (core_vip(core, i)->holder == node)
@@ -107,7 +109,7 @@ static int32_t next_active_user(const struct core *core, int32_t service, int32_
 {
     while ((i = dependency_next_user(core, service, i)) != NONE) {
         const struct service *user = core_service(core, i);
-        if (user->phase != PHASE_STEADY || (user->active != NONE && !user->is_stop_failed))
+        if (ledger_is_moving(user) || (user->active != NONE && !user->is_stop_failed))
             break;
     }
     return i;

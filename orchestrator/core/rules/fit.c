@@ -7,6 +7,8 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
@@ -106,11 +108,11 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "%s could not take over and is tried again within %s%s%s", node->name,
                       rule_time_left(core, NULL, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
                       unready);
-    return m->step == STEP_IDLE ||
+    return !ledger_is_busy(m) ||
            refuse(reason,
-                  m->step == STEP_REJOINING   ? N_("it is rejoining on %s")
-                  : m->step == STEP_DETACHING ? N_("it is being detached on %s")
-                                              : N_("it is being restarted on %s"),
+                  ledger_running(m) == COMMAND_REJOIN   ? N_("it is rejoining on %s")
+                  : ledger_running(m) == COMMAND_DETACH ? N_("it is being detached on %s")
+                                                        : N_("it is being restarted on %s"),
                   node->name);
 }
 
@@ -152,7 +154,7 @@ static int64_t incurable_until_ms(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    if (core->rules < RULES_HEALTH || m->verdict != STATE_CRITICAL || m->step != STEP_IDLE ||
+    if (core->rules < RULES_HEALTH || m->verdict != STATE_CRITICAL || ledger_is_busy(m) ||
         s->run != RUN_EVERYWHERE || !core_is_active(core, member))
         return 0;
     int64_t next_ms = budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
@@ -207,12 +209,6 @@ static bool needs_result(const struct core *core, int32_t member)
     return may_elect(core, core_service(core, m->service)) && !m->had_peer;
 }
 
-bool fit_has_data(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    return s->can_promote || s->can_demote || replication_of(core, service) != NULL;
-}
-
 /* A result that is merely missing, as after the restart of a controller, has no cause. */
 static bool reports_cause(const struct core *core, const struct member *m)
 {
@@ -226,12 +222,12 @@ static bool reports_cause(const struct core *core, const struct member *m)
 
 int32_t fit_find_origin(const struct core *core, const struct service *s)
 {
-    if (core->rules < RULES_HEALTH || s->cause != RULE_MOVE || s->active == NONE ||
+    if (core->rules < RULES_HEALTH || !ledger_was_moved_by(s, RULE_MOVE) || s->active == NONE ||
         !fit_is_unmeasured(core, s->active))
         return NONE;
     const struct member *m = core_member(core, s->active);
     return m->since_ms < s->since_ms && reports_cause(core, m) && s->from != s->active &&
-                   !fit_has_data(core, m->service)
+                   !service_data(core, m->service).has_primary
                ? s->from
                : NONE;
 }
@@ -244,7 +240,8 @@ static bool is_last_resort(const struct core *core, int32_t member)
     bool moves_addresses =
         s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
     return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
-           !fit_has_data(core, m->service) && !needs_result(core, member) && moves_addresses &&
+           !service_data(core, m->service).has_primary && !needs_result(core, member) &&
+           moves_addresses &&
            (lacks_holder(core, s) || (m->is_known && has_incurable_holder(core, s)));
 }
 

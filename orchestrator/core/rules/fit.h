@@ -48,9 +48,6 @@ void fit_note_peers(struct core *core, const struct service *service);
 /* Returns until when rule 38 or 42 avoids this member, or 0. */
 int64_t fit_left_until_ms(const struct core *core, int32_t member);
 
-/* Is one of its members a primary, so that each move puts data at risk? */
-bool fit_has_data(const struct core *core, int32_t service);
-
 /* Returns the failed member that the service has left for one that is still not measured, or NONE.
  */
 int32_t fit_find_origin(const struct core *core, const struct service *service);

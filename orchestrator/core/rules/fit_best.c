@@ -1,6 +1,7 @@
 /* These functions choose among the members that are fit. */
 #include "orchestrator/core/rules/fit.h"
 
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -83,7 +84,7 @@ int32_t fit_best_allowed(const struct core *core, int32_t service, enum rule cau
 {
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active), near = NONE;
-    if (best == NONE || core->rules < RULES_NEAR || cause == RULE_DENIED ||
+    if (best == NONE || core->rules < RULES_NEAR || cause_has(cause, MOVE_IGNORES_NEAR) ||
         !site_is_other(core, best) || site_may_be_left(core, s, cause))
         return best;
     /* A member that is not measured may not work, and the service would never leave it. */

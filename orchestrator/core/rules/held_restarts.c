@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/held_restarts.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shared_cause.h"
@@ -34,7 +35,7 @@ static bool awaits_test(const struct core *core, const struct service *s, bool r
         int64_t again_ms = more->restarts.at_ms[0] + pause_ms;
         if (more->shared_cause != RULE_ALIKE)
             continue;
-        if (m->step != STEP_IDLE) {
+        if (ledger_is_busy(m)) {
             rule_decide(d, trace, RULE_ALIKE,
                         "several members fail alike: the restart on %s has to help first",
                         core_node_of(core, i)->name);
@@ -169,13 +170,13 @@ bool held_restarts_include(const struct core *core, int32_t member, struct rule_
                            struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    enum rule cause = shared_cause_of(core, m);
+    enum rule shared = shared_cause_of(core, m);
     /* A move to a member that is stopped is a restart in another place. */
     if (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member))
         return false;
-    if (cause != RULE_DEPENDENCY)
+    if (shared != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
-               (cause == RULE_ALIKE && holds_alike(core, member, trace, d));
+               (shared == RULE_ALIKE && holds_alike(core, member, trace, d));
     if (may_start_anyway(core, member, d))
         return false;
     int32_t needed = shared_cause_find_dependency(core, member, m->since_ms);

@@ -3,7 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/rules/budget.h"

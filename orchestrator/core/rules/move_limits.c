@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/move_limits.h"
 
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
@@ -82,15 +83,14 @@ void move_limits_spend(struct core *core, int32_t service)
 {
     struct service *s = core_service(core, service);
     enum rule cause = (enum rule)s->cause;
-    bool is_failure = cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED ||
-                      move_limits_is_trial(cause);
+    bool is_failure = cause_has(cause, MOVE_BLAMES_NODE);
     bool is_gone = core->rules >= RULES_SAFE && cause == RULE_OUT_OF_REACH;
     if ((is_failure && !is_gone) || cause == RULE_FAILBACK ||
         (cause == RULE_PROVIDER && planned_move_find_routed(core, service) != NONE))
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
     if (is_gone && !s->is_observed)
         lapses_note_move(core, s->from);
-    if (move_limits_is_trial(cause))
+    if (cause_has(cause, MOVE_IS_TRIAL))
         better_member_note_left(core, s->from);
     if (cause == RULE_ADDRESS_CHECK)
         address_check_note_move(core, service);

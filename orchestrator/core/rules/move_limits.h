@@ -12,12 +12,6 @@ bool move_limits_has_none_left(const struct core *core, const struct service *se
 bool move_limits_slow_down(const struct core *core, const struct service *service,
                            struct rule_trace *trace, struct decision *decision);
 
-/* Does a move by this rule leave a member whose checks pass, in the hope of a better one? */
-static inline bool move_limits_is_trial(enum rule cause)
-{
-    return cause == RULE_BETTER_MEMBER || cause == RULE_ADDRESS_CHECK || cause == RULE_UNANNOUNCED;
-}
-
 /* Records the move that the service has just begun, for all rules that limit further ones. */
 void move_limits_spend(struct core *core, int32_t service);
 

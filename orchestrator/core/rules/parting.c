@@ -1,6 +1,7 @@
 /* From the moment when one controller of a pair decides alone, until the other one is back. */
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/state/stale.h"
@@ -18,7 +19,7 @@ static bool awaits_rejoin(const struct core *core, const struct replication *r)
     const struct service *s = core_service(core, r->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (replication_replica(core, r, i)->rejoin_ms != 0 ||
-            core_member(core, i)->step == STEP_REJOINING)
+            ledger_running(core_member(core, i)) == COMMAND_REJOIN)
             return true;
     return false;
 }
@@ -29,10 +30,11 @@ void parting_note_service(struct core *core, int32_t service)
     struct replication *r = replication_of(core, service);
     if (r != NULL && r->had_rival)
         r->had_rival = awaits_rejoin(core, r);
-    if (core->parting.partner == 0 || s->active == NONE || !service_has_data(core, service) ||
+    if (core->parting.partner == 0 || s->active == NONE ||
+        !service_data(core, service).is_guarded ||
         (data_hold_applies(core, service) && !data_hold_may_restore(core, service)))
         return;
-    bool is_arriving = s->phase == PHASE_STARTING || move_takes_vips(s);
+    bool is_arriving = ledger_awaited(s) == COMMAND_START || ledger_awaited(s) == COMMAND_GRANT;
     raise_stake(&core->parting,
                 is_arriving && s->from != s->target ? STAKE_PROMOTED : STAKE_SERVED);
     core->parting.is_serving = true;
@@ -57,7 +59,7 @@ bool parting_conflicts(const struct parting *own, enum stake dropped, bool was_s
 bool parting_concerns_data(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++)
-        if (service_has_data(core, i))
+        if (service_data(core, i).is_guarded)
             return true;
     return false;
 }
@@ -84,7 +86,7 @@ static void end_hold(struct core *core, const char *why, struct effects *effects
         core_node(core, i)->boot_proof = BOOT_LOST;
     for (int32_t i = 0; i < core_service_count(core); i++) {
         struct service *s = core_service(core, i);
-        if (!service_has_data(core, i) || data_hold_applies(core, i))
+        if (!service_data(core, i).is_guarded || data_hold_applies(core, i))
             continue;
         data_hold_postpone(core, s, true);
         journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is no longer held: %s",
@@ -98,7 +100,7 @@ static bool may_have_been_fenced(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++) {
         int32_t active = core_service(core, i)->active;
-        if (active == NONE || !service_has_data(core, i))
+        if (active == NONE || !service_data(core, i).is_guarded)
             continue;
         const struct node *node = core_node_of(core, active);
         bool is_doubted = core->parting.hold == DATA_HOLD_NONE
@@ -132,10 +134,9 @@ static bool is_seat(uint32_t seat)
 static bool is_between_primaries(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++) {
-        enum phase phase = core_service(core, i)->phase;
-        if (service_has_data(core, i) &&
-            (phase == PHASE_RELEASING || phase == PHASE_COMPARING || phase == PHASE_ISOLATING ||
-             phase == PHASE_ARMING || phase == PHASE_ACQUIRING_FIRST))
+        const struct service *s = core_service(core, i);
+        if (service_data(core, i).is_guarded &&
+            (ledger_progress(s) == GOAL_BETWEEN || ledger_awaited(s) == COMMAND_ISOLATE))
             return true;
     }
     return false;
@@ -182,7 +183,7 @@ static void reunite(struct core *core, const struct history_change *change, stru
 static bool is_leaving_primary(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
-    return s->phase != PHASE_STEADY && s->from != NONE && s->from != s->target && !r->is_confirmed;
+    return ledger_is_moving(s) && s->from != NONE && s->from != s->target && !r->is_confirmed;
 }
 
 /* Even without a conflict, an asynchronous primary that had clients until it was switched off may
@@ -199,7 +200,7 @@ static void compare_dropped(struct core *core, const struct history_change *chan
         return;
     core->parting.term_index = core->index;
     for (int32_t i = 0; i < core_service_count(core); i++)
-        if (service_has_data(core, i) && core_service(core, i)->member_count > 1)
+        if (service_data(core, i).is_guarded && core_service(core, i)->member_count > 1)
             core_change_service(core, core_service(core, i))->is_contested = true;
 }
 
@@ -208,7 +209,7 @@ static const struct node *find_unfenced(const struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++) {
         int32_t active = core_service(core, i)->active;
-        if (active == NONE || !service_has_data(core, i))
+        if (active == NONE || !service_data(core, i).is_guarded)
             continue;
         const struct node *node = core_node_of(core, active);
         if (node_is_unreachable(node) && node->fence_timeout_ms == 0 && !node_is_off(node))

@@ -4,7 +4,8 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -42,10 +43,8 @@ struct vip *planned_move_next_vip(const struct core *core, int32_t head, const s
 /* Could the service as well stay on this node? */
 static bool is_optional(const struct core *core, int32_t service, int32_t node, enum rule cause)
 {
-    bool is_planned = cause == RULE_FAILBACK || cause == RULE_DRAIN || cause == RULE_OPERATOR ||
-                      cause == RULE_REBALANCE || cause == RULE_SITE_RETURN ||
-                      cause == RULE_BETTER_MEMBER || cause == RULE_TOGETHER;
-    int32_t member = is_planned ? dependency_member_on(core, service, node) : NONE;
+    int32_t member =
+        cause_has(cause, MOVE_MAY_STAY) ? dependency_member_on(core, service, node) : NONE;
     if (member == NONE)
         return false;
     const struct node *n = core_node(core, node);

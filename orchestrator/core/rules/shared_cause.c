@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -69,7 +70,7 @@ static bool begin_alike(const struct core *core, const struct member *a, const s
         return false;
     enum cause symptom = symptom_of(core, a);
     return symptom != CAUSE_NONE &&
-           (symptom == symptom_of(core, b) || a->step != STEP_IDLE || b->step != STEP_IDLE);
+           (symptom == symptom_of(core, b) || ledger_is_busy(a) || ledger_is_busy(b));
 }
 
 static bool has_alike(const struct core *core, int32_t member)
@@ -148,11 +149,11 @@ static bool review_members(struct core *core, const struct service *s)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         struct member *m = core_member(core, i);
         enum rule before = shared_cause_of(core, m);
-        enum rule cause = can_act ? find_cause(core, i) : RULE_NONE;
-        if (cause == before)
+        enum rule shared = can_act ? find_cause(core, i) : RULE_NONE;
+        if (shared == before)
             continue;
-        core_change_member(core, m)->shared_cause = (uint8_t)cause;
-        if (before != RULE_NONE && cause != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL)
+        core_change_member(core, m)->shared_cause = (uint8_t)shared;
+        if (before != RULE_NONE && shared != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL)
             evidence_expire(core, i);
         if (s->is_tied)
             stale_tied(core);
@@ -257,7 +258,7 @@ void shared_cause_note_opinion(struct core *core, const struct opinion *old,
         return;
     const struct member *m = core_member(core, check->target);
     const struct service *s = core_service(core, m->service);
-    if (shared_cause_of(core, m) != RULE_ALIKE || m->step != STEP_IDLE)
+    if (shared_cause_of(core, m) != RULE_ALIKE || ledger_is_busy(m))
         return;
     struct restart_counts tests = shared_cause_count_tests(core, s);
     if (tests.tried > 0 && tests.left > service_settings(s)->restart_budget)

@@ -1,6 +1,7 @@
 #include "orchestrator/core/rules/shutdown.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -61,7 +62,7 @@ static bool is_needed(const struct core *core, int32_t member)
     const struct service *s = core_service(core, core_member(core, member)->service);
     if (s->is_observed)
         return false;
-    if (s->phase != PHASE_STEADY) /* A move from a lost node may wait for a person. */
+    if (ledger_is_moving(s)) /* A move from a lost node may wait for a person. */
         return s->from == NONE || node_is_reached(core_node_of(core, s->from));
     return has_unconfirmed_vip(core, s) ||
            (core_is_active(core, member) && is_brief((enum rule)s->rule));

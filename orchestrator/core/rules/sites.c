@@ -1,10 +1,10 @@
 #include "orchestrator/core/rules/sites.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -68,13 +68,6 @@ static bool is_drained(const struct core *core, const struct service *s, uint8_t
     return true;
 }
 
-/* The other causes go back to an operator, or to the head of a group. */
-static bool is_restrained(enum rule cause)
-{
-    return cause == RULE_MOVE || cause == RULE_OUT_OF_REACH || cause == RULE_DENIED ||
-           cause == RULE_PLACE || cause == RULE_FAILBACK || move_limits_is_trial(cause);
-}
-
 /* As with rule 10, the budget never keeps a service on a node that is gone, or without a node. */
 static bool has_budget(const struct core *core, const struct service *s, enum rule cause,
                        struct rule_trace *trace, struct decision *d)
@@ -90,7 +83,7 @@ static bool has_budget(const struct core *core, const struct service *s, enum ru
                     service_name(s));
         return false;
     }
-    if (next_ms <= core->at_ms || cause == RULE_OUT_OF_REACH || cause == RULE_PLACE)
+    if (next_ms <= core->at_ms || cause_has(cause, MOVE_HAS_NO_NODE))
         return true;
     rule_wake(d, next_ms);
     rule_decide(d, trace, RULE_SITE_BUDGET,
@@ -121,10 +114,10 @@ static bool may_leave(const struct core *core, const struct service *s, enum rul
                       struct rule_trace *trace, struct decision *d)
 {
     uint8_t site = site_of_service(core, s);
-    if (site == NO_SITE || !is_restrained(cause) || is_drained(core, s, site))
+    if (site == NO_SITE || !cause_has(cause, MOVE_KEEPS_SITE) || is_drained(core, s, site))
         return true;
     return has_budget(core, s, cause, trace, d) &&
-           (cause == RULE_FAILBACK || cause == RULE_BETTER_MEMBER || has_waited(core, s, trace, d));
+           (cause_has(cause, MOVE_IS_UPGRADE) || has_waited(core, s, trace, d));
 }
 
 bool site_allows_move(const struct core *core, int32_t target, enum rule cause,
@@ -170,7 +163,7 @@ bool site_needs_leader_more(const struct core *core, uint8_t site, uint8_t other
         uint8_t own = site_of_service(core, s);
         if (own == NO_SITE || s->is_observed || !verdict_needs_reach(core, s))
             continue;
-        if (s->phase != PHASE_STEADY)
+        if (ledger_is_moving(s))
             return false;
         if (s->active != NONE && works_within_site(core, i))
             balance += (own == site) - (own == other);
@@ -187,7 +180,7 @@ void site_note_move(struct core *core, struct service *s, enum rule cause)
     struct site_state *state = &core_change_service(core, s)->site;
     state->origin = site_of_member(core, s->active);
     /* Each attempt interrupts the service, so a return is tried only once. */
-    if (cause == RULE_SITE_RETURN || cause == RULE_OPERATOR)
+    if (cause_has(cause, MOVE_ENDS_RETURN))
         state->return_until_ms = 0;
 }
 
@@ -196,7 +189,7 @@ static void note_arrival(struct core *core, struct service *s, struct effects *e
     struct site_state *state = &core_change_service(core, s)->site;
     const struct node *node = core_node_of(core, s->active);
     if (node->site != state->origin) {
-        if (is_restrained((enum rule)s->cause))
+        if (cause_has(ledger_goal(s).rule, MOVE_KEEPS_SITE))
             budget_spend(&state->moves, core->at_ms);
         state->failing_ms = 0;
         if (!s->is_observed && node->site != NO_SITE)
@@ -234,7 +227,7 @@ int64_t site_watch(struct core *core, struct service *s)
     bool is_failing = s->verdict == STATE_CRITICAL || s->rule == RULE_SITE_WAIT;
     if (is_failing && state_of(core, s)->failing_ms == 0)
         core_change_service(core, s)->site.failing_ms = core->at_ms;
-    else if (!is_failing && state_of(core, s)->failing_ms != 0 && s->phase == PHASE_STEADY)
+    else if (!is_failing && state_of(core, s)->failing_ms != 0 && !ledger_is_moving(s))
         core_change_service(core, s)->site.failing_ms = 0;
     int64_t wake_ms =
         site_of_return(core, s) == NO_SITE ? NEVER_MS : state_of(core, s)->return_until_ms;
@@ -275,7 +268,7 @@ uint32_t site_begin_return(struct core *core, uint8_t site)
         struct service *s = core_service(core, i);
         if (state_of(core, s)->drained != site)
             continue;
-        count += s->phase != PHASE_STEADY || site_of_service(core, s) != site;
+        count += ledger_is_moving(s) || site_of_service(core, s) != site;
         if (dependency_head(core, i) == i)
             core_change_service(core, s)->site.return_until_ms = core->at_ms + SITE_RETURN_MS;
         stale_service(core, i);
@@ -301,8 +294,8 @@ bool site_vip_is_unused(const struct core *core, const struct vip *vip)
     if (vip->site == NO_SITE || vip->phase != VIP_FREE || vip->service == NONE)
         return false;
     const struct service *s = core_service(core, vip->service);
-    return vip->site !=
-           site_of_member(core, s->phase == PHASE_ACQUIRING_FIRST ? s->target : s->active);
+    bool is_early = ledger_awaited(s) == COMMAND_GRANT; /* It may come before the start. */
+    return vip->site != site_of_member(core, is_early ? s->target : s->active);
 }
 
 bool site_excuses_check(const struct core *core, const struct check *check)

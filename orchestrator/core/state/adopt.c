@@ -10,6 +10,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/replication/replication.h"
@@ -234,14 +235,9 @@ static void carry_service(struct core *fresh, struct service *to, const struct c
     to->is_stop_failed = from->is_stop_failed && to->active != NONE && to->from != NONE;
     bool has_members =
         (from->from == NONE || to->from != NONE) && (from->target == NONE || to->target != NONE);
-    if (from->phase != PHASE_STEADY && !is_other && has_members)
+    if (ledger_is_moving(from) && !is_other && has_members)
         return;
-    to->phase = blank.phase;
-    to->deadline_ms = blank.deadline_ms;
-    to->order = blank.order;
-    if (to->cause != RULE_ADDRESS_CHECK) /* Its problem outlasts the move. */
-        to->cause = blank.cause;
-    to->target = blank.target;
+    ledger_drop_move(to);
     if (is_other && from->is_observed &&
         fresh->rules >= RULES_PROBE) { /* Its moves were only reported. */
         to->from = NONE;
@@ -395,7 +391,7 @@ static bool runners_stay(const struct core *fresh, const struct core *old, char 
 {
     for (int32_t o = 0; o < core_service_count(old); o++) {
         const struct service *s = core_service(old, o);
-        int32_t runner = s->phase == PHASE_STARTING ? s->target : s->active;
+        int32_t runner = ledger_awaited(s) == COMMAND_START ? s->target : s->active;
         bool has_runner = (s->run == RUN_ACTIVE || s->can_demote) && !s->is_observed;
         if (!has_runner || runner == NONE)
             continue;

@@ -1,6 +1,7 @@
 /* The state of the rules that ask whether an action can help. Few objects have any. */
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/addresses/cutover.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/snapshot_visit.h"
 
@@ -104,8 +105,8 @@ static void visit_cutover(struct visit *v, struct core *core, int32_t service)
         for (int k = 0; k < SIGN_COUNT && core_vip(core, i)->service == service; k++)
             visit_u32(v, &core_vip(core, i)->signs[k]);
     v->failed |= c.stage != CUTOVER_RETURNED &&
-                 (c.group == 0 || s->member_count > CUTOVER_MEMBERS_MAX ||
-                  s->phase != PHASE_STEADY || (c.node == NONE && c.stage != CUTOVER_CHECKING));
+                 (c.group == 0 || s->member_count > CUTOVER_MEMBERS_MAX || ledger_is_moving(s) ||
+                  (c.node == NONE && c.stage != CUTOVER_CHECKING));
     if (v->mode == VISIT_READ)
         cutover_attach(core, s, c);
 }

@@ -1,6 +1,6 @@
 #include "orchestrator/core/state/stale.h"
 
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/rules/dependencies.h"
 
 enum mark {

@@ -3,9 +3,9 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/spread.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
@@ -29,7 +29,7 @@ static bool is_unexplored(const struct core *core, int32_t service)
         return true;
     if (core->rules < RULES_PROBE || s->verdict != STATE_UNKNOWN || s->from != NONE)
         return false;
-    if (s->phase == PHASE_COMPARING || s->phase == PHASE_ARMING ||
+    if (ledger_awaited(s) == COMMAND_COMPARE || ledger_awaited(s) == COMMAND_ARM ||
         (s->is_observed && s->rule == RULE_NO_CANDIDATE && is_unmeasured(core, s)))
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
@@ -45,10 +45,11 @@ static bool is_unexplored(const struct core *core, int32_t service)
 static bool awaits_primary(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
+    enum command_kind awaited = ledger_awaited(s);
     return core->rules >= RULES_ISOLATION && s->verdict == STATE_CRITICAL &&
            replication_of(core, service) != NULL &&
-           (s->phase == PHASE_STOPPING || s->phase == PHASE_RELEASING ||
-            s->phase == PHASE_COMPARING || s->phase == PHASE_ARMING || s->phase == PHASE_STARTING);
+           (awaited == COMMAND_STOP || awaited == COMMAND_RELEASE || awaited == COMMAND_COMPARE ||
+            awaited == COMMAND_ARM || awaited == COMMAND_START);
 }
 
 enum state service_state_judge(const struct core *core, int32_t service)
@@ -64,8 +65,8 @@ enum state service_state_judge(const struct core *core, int32_t service)
             state = STATE_WARNING;
     char problem[LINE_SIZE];
     enum state of_rivals = instances_problem(core, service, problem);
-    if (of_rivals == STATE_WARNING || s->phase != PHASE_STEADY || election_is_split(core, s) ||
-        unconfirmed_stop_find(core, s) != NONE ||
+    if (of_rivals == STATE_WARNING || ledger_is_moving(s) || election_is_split(core, s) ||
+        ledger_find_leftover(core, s) != NONE ||
         replication_problem(core, service, problem) != NULL)
         state = STATE_WARNING;
     for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next) {

@@ -9,6 +9,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -358,8 +359,8 @@ static void note_fall(struct core *core, int32_t i, enum state before)
                      !shutdown_has_begun(core_node(core, member->node));
         member->was_down = before == STATE_CRITICAL && member->verdict == STATE_UNKNOWN;
     }
-    if (member->verdict == STATE_CRITICAL && is_needed && s->phase == PHASE_STEADY &&
-        member->step == STEP_IDLE)
+    if (member->verdict == STATE_CRITICAL && is_needed && !ledger_is_moving(s) &&
+        !ledger_is_busy(member))
         budget_spend(&core_change_member(core, member)->falls, core->at_ms);
 }
 

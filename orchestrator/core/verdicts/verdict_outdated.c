@@ -1,6 +1,7 @@
 /* These functions find the checks that have to run again because of the last fact. */
 #include "orchestrator/core/verdicts/verdict.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/held_restarts.h"
@@ -68,9 +69,9 @@ static bool is_new_there(const struct core *core, const struct check *check)
         return false;
     const struct member *m = core_member(core, check->target);
     const struct service *s = core_service(core, m->service);
-    return (s->phase == PHASE_VERIFYING && s->target == check->target &&
+    return (ledger_awaited(s) == COMMAND_CONFIRM && s->target == check->target &&
             s->since_ms == core->at_ms) ||
-           (m->step == STEP_CONFIRMING &&
+           (ledger_running(m) == COMMAND_CONFIRM &&
             m->wake_ms == core->at_ms + service_settings(s)->restart_grace_ms);
 }
 

@@ -1,5 +1,6 @@
 #include "orchestrator/ctl/failures/coupling.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 
@@ -101,7 +102,7 @@ static bool is_behind(const struct core *core, int32_t node, int32_t parent, int
 
 static bool is_at_rest(const struct core *core, const struct service *s)
 {
-    return s->active != NONE && s->phase == PHASE_STEADY &&
+    return s->active != NONE && !ledger_is_moving(s) &&
            core_member(core, s->active)->verdict != STATE_CRITICAL &&
            (!s->failback_auto || core_service_more(core, s)->better == NONE);
 }

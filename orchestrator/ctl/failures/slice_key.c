@@ -2,6 +2,7 @@
  * to the core is therefore part of the key: that can cost time, but hides no finding. */
 #include "orchestrator/ctl/failures/slice.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -70,10 +71,7 @@ static void add_service(struct slice_key *key, const struct core *core, const st
                            : 0;
     s.order = 0;
     s.has_more = false;
-    if (s.phase == PHASE_STEADY && !s.is_stop_failed) {
-        s.from = s.target = NONE;
-        s.cause = s.cause == RULE_OPERATOR ? RULE_OPERATOR : RULE_NONE;
-    }
+    ledger_forget_move(&s);
     drop_expired(core, &more.moves, settings->moves_window_ms);
     drop_expired(core, &more.site.moves, settings->moves_window_ms);
     drop_expired(core, &more.lapses, STRETCH_MS);

@@ -3,6 +3,7 @@
 #include "orchestrator/base/ip_network.h"
 #include "orchestrator/base/selector.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/diagnosis/outage.h"
 #include "orchestrator/machine/discovery/blanks.h"
@@ -86,7 +87,7 @@ static bool is_in_use(const struct core *core, int32_t node)
             return true;
     for (int32_t i = own->members; i != NONE; i = core_member(core, i)->next_on_node) {
         const struct service *s = core_service(core, core_member(core, i)->service);
-        bool is_moving = s->phase != PHASE_STEADY || s->is_stop_failed;
+        bool is_moving = ledger_is_moving(s) || s->is_stop_failed;
         if (s->active == i || (is_moving && (s->from == i || s->target == i)))
             return true;
     }

@@ -5,6 +5,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/ledger/data.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
@@ -153,7 +154,7 @@ static void add_vips(const struct core *core, bool with_data, struct vip_list *l
     for (int32_t i = 0; i < core_vip_count(core); i++) {
         struct vip *vip = core_vip(core, i);
         if (lease_is_marker(vip->interface) ||
-            (vip->service != NONE && service_has_data(core, vip->service)) != with_data)
+            (vip->service != NONE && service_data(core, vip->service).is_guarded) != with_data)
             continue;
         list->is_cut |= list->count == PROBED_VIPS_MAX;
         if (!list->is_cut)

@@ -1,8 +1,9 @@
 #include "orchestrator/quorum/pair/repair_rule.h"
 
 #include "orchestrator/base/lease_name.h"
+#include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/role_lease.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -10,25 +11,13 @@
 #include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 
-static bool has_roles(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    return s->can_promote || s->can_demote || replication_of(core, service) != NULL;
-}
-
-static bool has_data(const struct core *core, int32_t service)
-{
-    return has_roles(core, service) || service_has_data(core, service) ||
-           service_has_stop(core_service(core, service));
-}
-
 bool repair_is_stateless(const struct core *core, int32_t service)
 {
     int32_t head = dependency_head(core, service);
     for (int32_t i = 0; core_service(core, service)->is_tied && i < core_service_count(core); i++)
-        if (dependency_head(core, i) == head && has_data(core, i))
+        if (dependency_head(core, i) == head && service_data(core, i).is_single)
             return false;
-    return !has_data(core, service);
+    return !service_data(core, service).is_single;
 }
 
 /* The log cannot learn that a file "freeze" was removed, so the caller looks for its own. */
@@ -53,9 +42,9 @@ static bool may_repair(const struct keeper *k, int32_t member)
         return false;
     if (node->in_maintenance || node_is_condemned(node))
         return false;
-    if ((s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING) ||
-        !core_is_active(core, member) || s->is_stop_failed ||
-        unconfirmed_stop_find(core, s) != NONE)
+    if (ledger_progress(s) < GOAL_SERVING || !core_is_active(core, member) ||
+        ledger_instance(core, member).state != LEDGER_ACTIVE ||
+        ledger_find_leftover(core, s) != NONE)
         return false;
     if (data_hold_applies(core, m->service))
         return false;
@@ -94,7 +83,7 @@ static bool has_budget(const struct keeper *k, const struct member *m, int64_t a
     const struct service_settings *settings = service_settings(core_service(k->newest, m->service));
     const struct budget *logged = &core_member_more(k->newest, m)->restarts;
     int64_t failed_ms = k->at_ms - age_ms;
-    if ((m->step != STEP_IDLE && failed_ms < m->wake_ms) ||
+    if ((ledger_is_busy(m) && failed_ms < m->wake_ms) ||
         budget_used(own, failed_ms, settings->restart_grace_ms) > 0)
         return false;
     return budget_used(logged, k->at_ms, settings->restart_window_ms) +
@@ -113,8 +102,8 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
     const struct service *s = core_service(core, m->service);
     /* Only a leader compares the data of a primary, arms a node, and starts services in their
      * order. */
-    if (has_roles(core, m->service) || role_lease_of(core, s) != NULL ||
-        (s->is_tied && has_data(core, m->service)))
+    if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
+        (s->is_tied && service_data(core, m->service).is_single))
         return false;
     if (instances_find_rival(core, check->target, NULL, &(struct decision){0}) != RIVAL_NONE)
         return false;
@@ -127,8 +116,7 @@ static bool awaits_leader(const struct core *core, const struct service *s)
     bool is_lost = s->vips != NONE;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         is_lost &= core_vip(core, i)->phase == VIP_LOST;
-    return is_lost ||
-           (s->phase != PHASE_STEADY && s->phase != PHASE_PREPARING && s->phase != PHASE_VERIFYING);
+    return is_lost || (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
 }
 
 /* The other controller may reach no node but its own, so whatever serves has to be there. */

@@ -1,6 +1,7 @@
 /* All orders now owed, as messages for the actor: what the core says, with the commands, devices
  * and providers of the policy. */
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/profile.h"
@@ -170,7 +171,7 @@ static void fill_provider(struct quorum *q, const struct order *order, Ephor__Or
     to->provider_fails = vip->provider.error[0] != '\0';
     to->can_undo = vip->provider.origin != NONE ||
                    (vip->provider.routed == vip->holder && vip->service != NONE &&
-                    core_service(core, vip->service)->cause == RULE_PROVIDER);
+                    ledger_was_moved_by(core_service(core, vip->service), RULE_PROVIDER));
     if (vip->provider.routed != NONE)
         to->routed = core_node(core, vip->provider.routed)->name;
     if (vip->previous != NONE)
@@ -447,7 +448,7 @@ void peers_send_orders(struct quorum *q, bool always)
 /* Does it run, or lead, on its active member alone, and is nothing under way? */
 static bool has_role(const struct service *s)
 {
-    return s->phase == PHASE_STEADY && s->active != NONE && !s->is_observed && !s->is_spread &&
+    return !ledger_is_moving(s) && s->active != NONE && !s->is_observed && !s->is_spread &&
            (s->run == RUN_ACTIVE || s->can_promote);
 }
 

@@ -2,6 +2,7 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -205,7 +206,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
     if (election_excuses_member(view->core, i))
         jsonw_bool(w, "secondary", true);
     discovered_write_membership(w, view->core, i);
-    jsonw_text(w, "step", step_name(m->step));
+    jsonw_text(w, "step", ledger_member_name(m));
     jsonw_text(w, "text", core_member_text(view->core, i, text));
     jsonw_bool(w, "fit", is_fit);
     jsonw_text(w, "unfit_reason", reason);

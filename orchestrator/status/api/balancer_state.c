@@ -2,6 +2,7 @@
 #include "orchestrator/status/api/balancer_state.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -48,10 +49,9 @@ static enum balancer_state judge_active(const struct core *core, int32_t member,
         report_maintenance(core_node(core, m->node), why);
         return BALANCER_DRAIN;
     }
-    if (s->phase == PHASE_STEADY || s->from != member)
+    if (!ledger_is_moving(s) || s->from != member)
         return BALANCER_UP;
-    text_format(why, LINE_SIZE, "%s is being moved away: %s", service_name(s),
-                phase_help(s->phase));
+    text_format(why, LINE_SIZE, "%s is being moved away: %s", service_name(s), ledger_move_help(s));
     return BALANCER_DRAIN;
 }
 

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -140,8 +141,7 @@ void metric_ephor_service_moving(struct page *page)
 {
     for (int32_t i = 0; i < core_service_count(page->view->core); i++) {
         const struct service *s = core_service(page->view->core, i);
-        metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}},
-                       s->phase != PHASE_STEADY);
+        metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}}, ledger_is_moving(s));
     }
 }
 

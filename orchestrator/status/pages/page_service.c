@@ -1,5 +1,6 @@
 /* One service: where it is, why, who could take over, what its checks see. One node likewise. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -35,8 +36,7 @@ static void service_facts(struct page *p, int32_t service)
         put_dim(p, "nothing");
     else
         put_chip(p, "busy", _(phase),
-                 s->phase == PHASE_STEADY ? _("what is in progress")
-                                          : phase_help((enum phase)s->phase));
+                 ledger_is_moving(s) ? ledger_move_help(s) : _("what is in progress"));
     put_time(page_fact(p, "moved", "Last move"),
              moves_last_wall_ms(&p->view->feed->machine.moves, p->view->core, service));
     if (s->is_observed)
@@ -100,8 +100,8 @@ static void member_now(struct page *p, int32_t i)
     bool is_active = core_is_active(p->view->core, i);
     char reason[TEXT_SIZE], text[TEXT_SIZE];
     struct diagnosis diagnosis;
-    if (m->step != STEP_IDLE) {
-        put_chip(p, "busy", _(step_name((enum step)m->step)), "");
+    if (ledger_is_busy(m)) {
+        put_chip(p, "busy", _(ledger_member_name(m)), "");
         put(p, " ");
     }
     if (membership_of(p->view->core, i) != MEMBERSHIP_SERVING) {

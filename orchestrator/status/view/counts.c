@@ -4,6 +4,7 @@
 #include "orchestrator/status/view/counts.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,14 +80,15 @@ void counts_adopt(struct counts *counts, const struct core *core)
     renumber(counts, core);
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        bool is_open = s->phase != PHASE_STEADY && s->from != NONE;
+        bool is_open = ledger_is_moving(s) && s->from != NONE;
         bool has_moved = core_service_more(core, s)->moved_ms > 0 || is_open || places[i] != 0;
         struct move_count *move = has_moved ? move_of(counts, core, i) : NULL;
         if (move == NULL)
             continue;
         move->is_open = is_open;
         move->moved_ms = core_service_more(core, s)->moved_ms;
-        move->began_ms = move->moved_ms > 0 && s->cause == RULE_MOVE ? move->moved_ms : s->since_ms;
+        move->began_ms =
+            move->moved_ms > 0 && ledger_was_moved_by(s, RULE_MOVE) ? move->moved_ms : s->since_ms;
         move->from = s->from;
         counts->open_moves += is_open;
         if (move->ended_wall_ms == 0 && !is_open)
@@ -121,7 +123,7 @@ static void end_move(struct counts *counts, struct move_count *move, const struc
                      bool is_new)
 {
     const struct service *s = core_service(core, move->number);
-    if (!move->is_open || s->phase != PHASE_STEADY)
+    if (!move->is_open || ledger_is_moving(s))
         return;
     move->is_open = false;
     counts->open_moves--;
@@ -140,7 +142,7 @@ static bool has_begun(const struct counts *counts, const struct core *core, int3
     const struct service *s = core_service(core, service);
     const struct move_count *move = counts_move(counts, service);
     bool is_moving =
-        s->phase != PHASE_STEADY && s->from != NONE && s->target != NONE && s->target != s->from;
+        ledger_is_moving(s) && s->from != NONE && s->target != NONE && s->target != s->from;
     return core_service_more(core, s)->moved_ms != move->moved_ms || (is_moving && !move->is_open);
 }
 

@@ -6,7 +6,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/budget.h"
@@ -230,8 +230,8 @@ static bool has_own_trouble(const struct view *view, int32_t i)
              bgp_vip_doubt(view->core, core_vip(view->core, v)) != NULL) &&
             !site_vip_is_unused(view->core, core_vip(view->core, v)))
             return true;
-    return s->phase != PHASE_STEADY || election_is_split(view->core, s) ||
-           unconfirmed_stop_find(view->core, s) != NONE ||
+    return ledger_is_moving(s) || election_is_split(view->core, s) ||
+           ledger_find_leftover(view->core, s) != NONE ||
            instances_problem(view->core, i, text) != STATE_OK ||
            replication_problem(view->core, i, text) != NULL || view_flaps(view, i, text);
 }
@@ -448,8 +448,7 @@ static bool is_expected_to_fail(const struct core *core, const struct check *che
     if (check->scope != SCOPE_MEMBER)
         return false;
     const struct service *s = core_service(core, core_member(core, check->target)->service);
-    return s->run == RUN_ACTIVE &&
-           (!core_is_active(core, check->target) || s->phase != PHASE_STEADY);
+    return s->run == RUN_ACTIVE && (!core_is_active(core, check->target) || ledger_is_moving(s));
 }
 
 /* A check recovers when most controllers have seen the repair. The others follow with their next

@@ -19,6 +19,7 @@
  *   "many at once"                                            the largest group
  *
  * A cause that was repaired keeps its consequences for a while: problem_outages.c. */
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -154,7 +155,7 @@ static int32_t explain_address(const struct links *l, int32_t i, int32_t *node)
     const struct service *s = core_service(l->core, service);
     struct symptom symptom = {NONE, finding_since_ms(l->view, links_at(l, i))};
     int32_t holder = vip == NONE ? NONE : core_vip(l->core, vip)->holder, cause = NONE;
-    if (s->phase != PHASE_STEADY && s->from != NONE) {
+    if (ledger_is_moving(s) && s->from != NONE) {
         *node = core_member(l->core, s->from)->node;
         cause = links_explain_by_node(l, *node, symptom);
     }
@@ -193,7 +194,7 @@ static bool may_depend(const struct core *core, const struct finding *f, int32_t
         core_node(core, core_member(core, member)->node)->verdict == STATE_CRITICAL)
         return true;
     if (f->check == NONE)
-        return s->active == NONE || s->phase != PHASE_STEADY;
+        return s->active == NONE || ledger_is_moving(s);
     return check_has_power(core_check(core, f->check)) && !view_check_serves(core, f->check);
 }
 
@@ -282,7 +283,7 @@ static void link_to_service(const struct links *l, int32_t i)
     if (is_taken && is_down && links_at(l, service)->cause == NONE &&
         view_find_conflict(l->view, f->about.service) == f->check)
         links_add(l, i, service, LINK_IMPLIED);
-    else if (f->about.vip != NONE ? (is_down || s->phase != PHASE_STEADY) && !is_taken
+    else if (f->about.vip != NONE ? (is_down || ledger_is_moving(s)) && !is_taken
                                   : is_down && is_failing(l->core, f->about.member))
         links_add(l, i, service, LINK_RESULT);
 }

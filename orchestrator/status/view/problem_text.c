@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/instances.h"
@@ -306,11 +307,11 @@ static void write_service(const struct view *view, const struct finding *f, stru
         append(problem, why);
     } else if (instances_problem(view->core, i, text) != STATE_OK) {
         append(problem, text);
-    } else if (node == NULL || s->phase != PHASE_STEADY || rule == RULE_NEWEST_DATA) {
+    } else if (node == NULL || ledger_is_moving(s) || rule == RULE_NEWEST_DATA) {
         text_format_words(text, sizeof(text),
-                          node == NULL               ? _("it has no active member (%s)")
-                          : s->phase != PHASE_STEADY ? _("it is being moved (%s)")
-                                                     : _("no standby is promoted (%s)"),
+                          node == NULL          ? _("it has no active member (%s)")
+                          : ledger_is_moving(s) ? _("it is being moved (%s)")
+                                                : _("no standby is promoted (%s)"),
                           why);
         append(problem, text);
     } else if (problem->text[0] != '\0') {

@@ -3,6 +3,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -62,7 +63,7 @@ static bool has_working_member(const struct core *core, const struct service *s)
 static enum experience judge_warning(const struct view *view, const struct service *s)
 {
     const struct core *core = view->core;
-    if (s->phase != PHASE_STEADY || election_is_split(core, s))
+    if (ledger_is_moving(s) || election_is_split(core, s))
         return IS_UNCERTAIN;
     for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next)
         if (!view_vip_is_in_place(view, core_vip(core, i)) ||
@@ -76,8 +77,8 @@ int32_t view_find_conflict(const struct view *view, int32_t service)
     const struct core *core = view->core;
     const struct service *s = core_service(core, service);
     int32_t found = NONE;
-    if (view->loss.is_lost || s->is_spread || s->phase != PHASE_STEADY ||
-        election_is_split(core, s) || !has_working_member(core, s))
+    if (view->loss.is_lost || s->is_spread || ledger_is_moving(s) || election_is_split(core, s) ||
+        !has_working_member(core, s))
         return NONE;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
@@ -235,19 +236,21 @@ static void describe_action(const struct view *view, int32_t i, enum experience 
             core_vip(core, core_check(core, view_find_conflict(view, i))->target)->address);
     if (s->is_observed || s->is_spread)
         return;
+    struct ledger_goal goal = ledger_goal(s);
     if (experience == IS_DOWN && (s->rule == RULE_NEWEST_DATA || data_hold_applies(core, i))) {
         add_sentence(to, _("Ephor waits, because data could be lost."));
-    } else if (s->phase != PHASE_STEADY && s->target != NONE) {
+    } else if (goal.progress != GOAL_SETTLED && goal.member != NONE) {
         add_sentence(to,
-                     s->from == NONE || s->from == s->target ? _("Ephor is starting it on %s.")
-                                                             : _("Ephor is moving it to %s."),
-                     core_node_of(core, s->target)->name);
+                     goal.origin == NONE || goal.origin == goal.member
+                         ? _("Ephor is starting it on %s.")
+                         : _("Ephor is moving it to %s."),
+                     core_node_of(core, goal.member)->name);
     } else if (experience == IS_UNRELIABLE && s->active != NONE) {
         describe_restarts(core, s, to);
     } else if (experience == IS_DOWN && s->active != NONE) {
         const char *node = core_node_of(core, s->active)->name;
-        enum step step = (enum step)core_member(core, s->active)->step;
-        if (step == STEP_RESTARTING || step == STEP_CONFIRMING)
+        enum command_kind running = ledger_running(core_member(core, s->active));
+        if (running == COMMAND_RESTART || running == COMMAND_CONFIRM)
             add_sentence(to, _("Ephor is restarting it on %s."), node);
         else if (core->is_paused)
             add_sentence(to, _("It stays on %s, because automatic actions are paused."), node);
@@ -278,8 +281,7 @@ static bool had_other_cause(const struct view *view, const struct move *move,
 {
     int64_t back_ms = core_node(view->core, problem->finding->about.node)->outage.back_ms;
     return move->wall_ms < problem->since_wall_ms &&
-           (move->cause == RULE_OPERATOR || move->cause == RULE_FAILBACK ||
-            move->cause == RULE_DRAIN ||
+           (cause_has(move->cause, MOVE_IS_ROUTINE) ||
             (back_ms != 0 && view_wall_ms(view, back_ms) > move->wall_ms));
 }
 

@@ -1,6 +1,6 @@
 /* What is under way with a service, and when it is to be looked at again. */
-#ifndef CORE_RECOVERY_ACTIVITY_H
-#define CORE_RECOVERY_ACTIVITY_H
+#ifndef CORE_LEDGER_ACTIVITY_H
+#define CORE_LEDGER_ACTIVITY_H
 
 #include "orchestrator/core/core.h"
 

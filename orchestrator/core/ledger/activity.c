@@ -1,4 +1,6 @@
-#include "orchestrator/core/recovery/activity.h"
+#include "orchestrator/core/ledger/activity.h"
+
+#include "orchestrator/core/ledger/ledger.h"
 
 bool activity_moves_by_command(const struct service *s)
 {
@@ -12,10 +14,8 @@ bool activity_is_move_by_command(const struct service *s)
 
 bool activity_is_handover(const struct service *s)
 {
-    return s->phase != PHASE_STEADY && s->phase != PHASE_VERIFYING &&
-           !activity_moves_by_command(s) &&
-           (s->cause == RULE_DRAIN || s->cause == RULE_FAILBACK || s->cause == RULE_SITE_RETURN ||
-            s->cause == RULE_BETTER_MEMBER);
+    return ledger_progress(s) < GOAL_SERVING && !activity_moves_by_command(s) &&
+           cause_has((enum rule)s->cause, MOVE_HANDS_OVER);
 }
 
 bool activity_is_command(const struct member *m)

@@ -1,0 +1,132 @@
+/* The ledger says what was decided and what is known: the goal of each service, and the state and
+ * the open command of each instance. Everything but the life cycle itself asks here.
+ *
+ * Nothing of it is stored yet. It is computed from the phase of a service and the step of a member,
+ * which only this folder and past/ may read. A follower gets its own goal when it is its turn. */
+#ifndef CORE_LEDGER_LEDGER_H
+#define CORE_LEDGER_LEDGER_H
+
+#include "orchestrator/core/core.h"
+#include "orchestrator/core/ledger/causes.h"
+
+/* ---- goals */
+
+/* They are in the order of a move. */
+enum goal_progress {
+    GOAL_SET,      /* Nothing has been stopped for it yet. */
+    GOAL_LEAVING,  /* The old instance may still be active. */
+    GOAL_BETWEEN,  /* No instance is active. */
+    GOAL_STARTING, /* The new one may be. */
+    GOAL_STARTED,  /* It is active, and lacks addresses. */
+    GOAL_SERVING,  /* It has all that it needs, and its checks or a hook are awaited. */
+    GOAL_SETTLED,
+};
+
+struct ledger_goal {
+    int32_t member; /* The service is to be active there; NONE: nowhere. */
+    int32_t origin; /* The latest move has left this member; NONE: There was none. */
+    enum goal_progress progress;
+    enum move_urgency urgency; /* These two are also those of a move that has ended. */
+    enum rule rule;
+    int64_t since_ms; /* of the progress, or of the latest command */
+};
+
+struct ledger_goal ledger_goal(const struct service *s);
+
+static inline bool ledger_is_moving(const struct service *s)
+{
+    return s->phase != PHASE_STEADY;
+}
+
+enum goal_progress ledger_progress(const struct service *s);
+
+/* Has this rule begun the open move, or else the latest one? */
+static inline bool ledger_was_moved_by(const struct service *s, enum rule rule)
+{
+    return s->cause == rule;
+}
+
+/* ---- commands */
+
+enum command_kind {
+    COMMAND_NONE,
+    COMMAND_HOOK,  /* before a move */
+    COMMAND_CLEAR, /* The services that require it have to stop first. */
+    COMMAND_STOP,  /* It may be a demotion, and COMMAND_START a promotion. */
+    COMMAND_ISOLATE,
+    COMMAND_FENCE,
+    COMMAND_RELEASE, /* of addresses, like COMMAND_GRANT */
+    COMMAND_COMPARE,
+    COMMAND_ARM,
+    COMMAND_GRANT,
+    COMMAND_START,
+    COMMAND_RESTART,
+    COMMAND_CONFIRM, /* Its checks have to show that a start or restart has helped. */
+    COMMAND_REJOIN,
+    COMMAND_DETACH,
+};
+
+struct ledger_command {
+    enum command_kind kind;
+    int32_t member; /* It is NONE for a release or a wait that concerns no instance. */
+    uint64_t id;    /* Only those that run on a node, and the hook, have one. */
+    int64_t deadline_ms;
+};
+
+/* A command belongs either to the move of its service, or to its member alone. */
+struct ledger_command ledger_move_command(const struct service *s);
+struct ledger_command ledger_member_command(const struct core *core, int32_t member);
+
+/* These return only the kind. */
+enum command_kind ledger_awaited(const struct service *s);
+enum command_kind ledger_running(const struct member *m);
+
+static inline bool ledger_is_busy(const struct member *m)
+{
+    return m->step != STEP_IDLE;
+}
+
+/* These begin and end a command of a member alone. The present entry gives it its id. */
+void ledger_open(struct core *core, struct member *m, enum command_kind kind, int64_t timeout_ms);
+void ledger_close(struct member *m);
+
+/* ---- instances */
+
+enum ledger_state {
+    LEDGER_UNPROBED,
+    LEDGER_INACTIVE,
+    LEDGER_ACTIVE,   /* It is started or promoted. */
+    LEDGER_DOUBTFUL, /* A start or stop is open, has failed, or was not answered. */
+    LEDGER_ISOLATED, /* It is harmless, but still has to be stopped. */
+};
+
+struct ledger_instance {
+    enum ledger_state state;
+    bool needs_stop; /* A move has gone on without the word of its node. */
+    struct ledger_command command;
+};
+
+struct ledger_instance ledger_instance(const struct core *core, int32_t member);
+
+/* Is that the case? This is faster than ledger_instance. */
+bool ledger_needs_stop(const struct core *core, int32_t member);
+
+/* Returns such a member whose node takes commands, or NONE. */
+int32_t ledger_find_leftover(const struct core *core, const struct service *s);
+
+/* ---- copies of the state */
+
+/* A new policy has made the open move impossible. */
+void ledger_drop_move(struct service *s);
+
+/* Removes what no rule reads of a move that has ended, so that equal states compare equal. */
+void ledger_forget_move(struct service *s);
+
+/* ---- words for people, and for the API */
+
+const char *ledger_move_name(const struct service *s);
+const char *ledger_move_help(const struct service *s);
+const char *ledger_member_name(const struct member *m);
+const char *ledger_member_help(const struct member *m);
+
+#endif
