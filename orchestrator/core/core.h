@@ -365,6 +365,9 @@ void core_adopt_appended(struct core *core, const struct core_shape *before,
  * time. */
 void core_step(struct core *core, const struct fact *fact, struct effects *effects);
 
+/* Makes the decisions that follow from a change of the state outside a step. */
+void core_settle(struct core *core, struct effects *effects);
+
 /* Makes the next step evaluate every object. Call it after changing the state outside a step. */
 void core_mark_all_stale(struct core *core);
 

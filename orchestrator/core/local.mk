@@ -8,6 +8,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/fact.h \
 	orchestrator/core/journal.c orchestrator/core/journal.h \
 	orchestrator/core/limits.h \
+	orchestrator/core/questions.c orchestrator/core/questions.h \
 	orchestrator/core/step.c \
 	orchestrator/core/words.c orchestrator/core/words.h \
 	orchestrator/core/ledger/activity.c orchestrator/core/ledger/activity.h \
@@ -26,27 +27,35 @@ libcore_a_SOURCES = \
 	orchestrator/core/addresses/bgp.c orchestrator/core/addresses/bgp.h \
 	orchestrator/core/addresses/publication.c orchestrator/core/addresses/publication.h \
 	orchestrator/core/rules/planned_move.c orchestrator/core/rules/planned_move.h \
-	orchestrator/core/rules/way_back.c orchestrator/core/rules/way_back.h \
 	orchestrator/core/addresses/vip_visibility.c orchestrator/core/addresses/vip_visibility.h \
 	orchestrator/core/addresses/vips.c orchestrator/core/addresses/vips.h \
+	orchestrator/core/past/data_choice.c \
+	orchestrator/core/past/decide.c orchestrator/core/past/decide.h \
+	orchestrator/core/past/decide_move.c \
+	orchestrator/core/past/decide_ties.c orchestrator/core/past/decide_ties.h \
+	orchestrator/core/past/group_stop.c orchestrator/core/past/group_stop.h \
+	orchestrator/core/past/instances.c orchestrator/core/past/instances.h \
+	orchestrator/core/past/move.c orchestrator/core/past/move.h \
+	orchestrator/core/past/move_place.c orchestrator/core/past/move_place.h \
+	orchestrator/core/past/move_state.c orchestrator/core/past/move_state.h \
+	orchestrator/core/past/past.h \
+	orchestrator/core/past/recovery.c \
+	orchestrator/core/past/request.c \
+	orchestrator/core/past/restart.c orchestrator/core/past/restart.h \
+	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
+	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
+	orchestrator/core/past/unconfirmed_stop.c orchestrator/core/past/unconfirmed_stop.h \
+	orchestrator/core/past/way_back.c orchestrator/core/past/way_back.h \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
-	orchestrator/core/recovery/move.c orchestrator/core/recovery/move.h \
 	orchestrator/core/recovery/move_compare.c orchestrator/core/recovery/move_compare.h \
-	orchestrator/core/recovery/move_state.c orchestrator/core/recovery/move_state.h \
 	orchestrator/core/recovery/order.h \
 	orchestrator/core/recovery/orders.c \
-	orchestrator/core/recovery/recovery.c orchestrator/core/recovery/recovery.h \
-	orchestrator/core/recovery/restart.c orchestrator/core/recovery/restart.h \
-	orchestrator/core/recovery/spread.c orchestrator/core/recovery/spread.h \
 	orchestrator/core/recovery/isolation.c orchestrator/core/recovery/isolation.h \
-	orchestrator/core/recovery/move_place.c orchestrator/core/recovery/move_place.h \
 	orchestrator/core/recovery/role_lease.c orchestrator/core/recovery/role_lease.h \
 	orchestrator/core/replication/detach.c orchestrator/core/replication/detach.h \
 	orchestrator/core/recovery/probe.c orchestrator/core/recovery/probe.h \
-	orchestrator/core/rules/instances.c orchestrator/core/rules/instances.h \
 	orchestrator/core/verdicts/service_state.c orchestrator/core/verdicts/service_state.h \
-	orchestrator/core/recovery/unconfirmed_stop.c orchestrator/core/recovery/unconfirmed_stop.h \
 	orchestrator/core/replication/position.c orchestrator/core/replication/position.h \
 	orchestrator/core/replication/promotion.c orchestrator/core/replication/promotion.h \
 	orchestrator/core/replication/rejoin.c orchestrator/core/replication/rejoin.h \
@@ -62,12 +71,10 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/budget_state.h \
 	orchestrator/core/rules/command_limit.c orchestrator/core/rules/command_limit.h \
 	orchestrator/core/rules/common_cause.c orchestrator/core/rules/common_cause.h \
-	orchestrator/core/rules/decide.c orchestrator/core/rules/decide.h \
+	orchestrator/core/rules/decide.h \
 	orchestrator/core/rules/decide_allowed.c \
 	orchestrator/core/rules/decide_member.c \
-	orchestrator/core/rules/decide_move.c \
 	orchestrator/core/rules/decide_restart.c \
-	orchestrator/core/rules/decide_ties.c orchestrator/core/rules/decide_ties.h \
 	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
 	orchestrator/core/rules/evidence.c orchestrator/core/rules/evidence.h \
 	orchestrator/core/rules/explain.c \
@@ -80,10 +87,9 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/membership.c orchestrator/core/rules/membership.h \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
 	orchestrator/core/rules/data_hold.c orchestrator/core/rules/data_hold.h \
-	orchestrator/core/rules/data_choice.c orchestrator/core/rules/parting.c \
+	orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
-	orchestrator/core/rules/restart_order.c orchestrator/core/rules/restart_order.h \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
 	orchestrator/core/rules/rules.c \
 	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -248,7 +249,7 @@ static bool is_beyond_stop(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     return s->active != NONE &&
            node_is_unreachable(core_node(core, core_member(core, s->active)->node)) &&
-           (service_has_stop(s) || decide_is_stuck(core, service));
+           (service_has_stop(s) || core_is_stuck(core, service));
 }
 
 static enum way_back way_back_of(const struct roll_view *view, const Ephor__RollNode *entry,
@@ -427,7 +428,7 @@ void roll_decide(const struct roll_view *view, struct roll_decision *d)
 bool roll_step_is_withheld(const struct roll_view *view, const struct roll_decision *d)
 {
     return view->core->rules < RULES_DECLARED_STOP && d->action == ROLL_RETURN &&
-           decide_skippable_stop(view->core, d->service) != NULL;
+           core_skippable_stop(view->core, d->service) != NULL;
 }
 
 static uint32_t nodes_reached_by(const struct core *core, const char *controller)

@@ -4,7 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -72,7 +72,7 @@ bool roll_needs_newer_rules(const struct core *core, Ephor__RollVerb verb, char 
     bool continues = verb == ROLL_VERB(RESUME) || verb == ROLL_VERB(RETRY);
     for (int32_t i = 0; core->rules < RULES_DECLARED_STOP && i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        const char *node = decide_skippable_stop(core, i);
+        const char *node = core_skippable_stop(core, i);
         if (verb == ROLL_VERB(START) && service_has_stop(s) && s->member_count > 1)
             return roll_because(
                 why,

@@ -4,11 +4,11 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
@@ -184,7 +184,7 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
     struct explanation list[EXPLANATIONS_MAX];
     struct rule_trace trace = {.list = list};
     struct decision d;
-    decide_service(core, service, &trace, &d);
+    core_decide(core, service, &trace, &d);
     /* Failed attempts use up the budget of moves, which is then not the cause. */
     bool is_retried =
         d.rule == RULE_MOVE_BUDGET || d.rule == RULE_HOLD_DOWN || d.rule == RULE_RECOVERY_OPEN;

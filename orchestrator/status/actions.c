@@ -5,9 +5,8 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/cutover.h"
-#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/api/acknowledge.h"
@@ -373,7 +372,7 @@ static bool declares_stopped(const struct core *core, const struct body *body)
         return body->stopped;
     i = i == NONE ? NONE : dependency_head(core, i);
     if (i != NONE &&
-        (core_service(core, i)->active == NONE || instances_problem(core, i, text) != STATE_OK))
+        (core_service(core, i)->active == NONE || core_rival_problem(core, i, text) != STATE_OK))
         return false;
     return strcmp(body->reason, "drill") != 0 && !text_starts_with(body->reason, "drill: ");
 }
@@ -384,7 +383,7 @@ static bool would_skip_stop(const struct core *core, const char *name, char why[
     int32_t service = core == NULL ? NONE : core_find_service(core, name);
     if (service == NONE || core->rules >= RULES_DECLARED_STOP)
         return false;
-    const char *node = decide_skippable_stop(core, dependency_head(core, service));
+    const char *node = core_skippable_stop(core, dependency_head(core, service));
     if (node != NULL)
         text_format(why, LINE_SIZE,
                     "%s may still run on %s: stop it there, then run 'ephorctl failover %s "

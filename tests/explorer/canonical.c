@@ -6,7 +6,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/rules/restart_order.h"
+#include "orchestrator/core/past/restart_order.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
 

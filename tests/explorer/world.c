@@ -6,8 +6,8 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/recovery/probe.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/state/stale.h"
 
 #include <string.h>
@@ -289,7 +289,7 @@ static void add_facts(struct menu *menu, struct system sys, const struct plan *p
             add_toggle(menu, core_node(core, i)->in_maintenance, ACT_MAINTAIN, i);
         for (int32_t s = 0; s < world_services(plan) && (plan->may & MAY_FAILOVER); s++) {
             add_accident(menu, ACT_FAILOVER, i, s, 0);
-            if (decide_skippable_stop(core, s) != NULL)
+            if (core_skippable_stop(core, s) != NULL)
                 add_accident(menu, ACT_FAILOVER, i, s, 1);
         }
     }

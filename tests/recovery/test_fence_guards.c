@@ -1,7 +1,7 @@
 /* FENCE-FIRST and ONE-PRIMARY: web has failed on n1, which is unreachable, and waits for its
  * power-off before it starts on n2. */
+#include "orchestrator/core/past/move.h"
 #include "orchestrator/core/recovery/fence.h"
-#include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/rules/budget.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"

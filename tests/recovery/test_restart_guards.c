@@ -1,6 +1,6 @@
 /* ONE-RECOVERY, BUDGET and OBSERVE: what prevents a restart of web on n1, and what a move costs. */
-#include "orchestrator/core/recovery/move.h"
-#include "orchestrator/core/recovery/restart.h"
+#include "orchestrator/core/past/move.h"
+#include "orchestrator/core/past/restart.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
 #include "tests/harness/harness.h"

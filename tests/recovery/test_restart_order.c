@@ -1,5 +1,5 @@
 /* Rule 27 for restarts: web, which has an address, requires app, and app requires files. */
-#include "orchestrator/core/rules/restart_order.h"
+#include "orchestrator/core/past/restart_order.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 

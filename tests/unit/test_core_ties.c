@@ -1,7 +1,7 @@
 /* What services have to do with one another: rules 26 and 27, apart, and what fits on a node. Two
  * services, web (with an address) and db, on n1, n2 and n3; db comes second in the policy. */
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/decide.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
@@ -386,7 +386,7 @@ TEST(without_a_result_or_an_address_the_operator_is_told_what_helps)
     open_settled();
     bench_reach(&b, "n1", false);
     bench_say(&b, 1, 3, STATE_UNKNOWN);
-    decide_service(b.core, DB, NULL, &d);
+    core_decide(b.core, DB, NULL, &d);
     ck_assert_ptr_nonnull(strstr(d.text, "ephorctl fence n1 --done"));
     bench_ask(&b, VERB_FENCED, "", "n1");
     ck_assert_int_ne(service(DB)->phase, PHASE_STEADY);

@@ -4,11 +4,10 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/recovery/move_place.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 

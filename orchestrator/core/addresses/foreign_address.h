@@ -5,9 +5,6 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
-/* While its addresses are released: if the service works there, it goes back. True: so it does. */
-bool foreign_address_return(struct core *core, int32_t service, struct effects *effects);
-
 /* Is one of its addresses known to be like that, wherever? No move gets past its release: the
  * decision is settled by this rule, with what would help. */
 bool foreign_address_settles(const struct core *core, int32_t service, enum rule rule,

@@ -30,20 +30,6 @@ void move_compare_reset(struct core *core, int32_t service)
         r->is_confirmed = r->is_answered = false;
 }
 
-bool move_compare_begin(struct core *core, int32_t service)
-{
-    struct service *s = core_service(core, service);
-    const struct replication *r = replication_of(core, service);
-    if (r == NULL || r->is_confirmed || r->is_chosen)
-        return false;
-    s->phase = PHASE_COMPARING;
-    s->order = core->index;
-    s->since_ms = core->at_ms;
-    /* A command of the regular checks may have to end first. */
-    s->deadline_ms = core->at_ms + r->catch_up_ms + 2 * (int64_t)r->position_timeout_ms;
-    return true;
-}
-
 /* If the primary was last seen long before it failed, it may have written any amount since. */
 static bool is_outdated(const struct core *core, const struct replication *r,
                         const struct service *s)

@@ -1,4 +1,4 @@
-/* The phase COMPARING of a replicated service's move. The old primary is stopped or switched off,
+/* The comparison in a replicated service's move. The old primary is stopped or switched off,
  * so the positions that are read now are final, and decide which member is promoted. All of these
  * do nothing for other services. */
 #ifndef CORE_RECOVERY_MOVE_COMPARE_H
@@ -11,9 +11,6 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
 
 /* The old node is asked to stop: what was compared before does not count. */
 void move_compare_reset(struct core *core, int32_t service);
-
-/* Enters the phase if the move still needs it. */
-bool move_compare_begin(struct core *core, int32_t service);
 
 /* True: it is decided. The service's target is the member to promote, or NONE. */
 bool move_compare_end(struct core *core, int32_t service, struct effects *effects);

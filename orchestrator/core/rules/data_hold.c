@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/state/stale.h"
 
 #include <string.h>
 
@@ -210,4 +211,22 @@ bool data_hold_refuses(const struct core *core, int32_t service, struct effects 
     journal_reply(effects, false, "%s is held: %s", service_name(core_service(core, service)),
                   d.text);
     return true;
+}
+
+void data_hold_accept_loss(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t service = core_find_service(core, f->request.service);
+    struct replication *r = replication_of(core, service);
+    bool is_spared = r != NULL && data_hold_find_spared(core, service) != NONE;
+    if (r == NULL || (!r->lost.is_known && !is_spared))
+        return;
+    r->is_chosen |= is_spared;
+    r->had_rival = false;
+    memset(&r->lost, 0, sizeof(r->lost));
+    stale_service(core, service);
+    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
+                "accepted the loss of data of %s%s%s", f->request.service,
+                f->request.reason[0] ? ": " : "", f->request.reason);
+    journal_reply(effects, true, "resumed %s: the loss is accepted, and members may rejoin",
+                  f->request.service);
 }

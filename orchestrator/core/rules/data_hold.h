@@ -1,7 +1,7 @@
 /* Protects data while the controllers of a pair are apart; doc/decisions/pair.md has the reasons.
  *   parting.c      The facts that begin and end a hold, and what a history has at stake.
  *   data_hold.c    What a held service may not do (rules 46 and 47).
- *   data_choice.c  An operator chooses between two copies. */
+ * An operator chooses between two copies with a failover. */
 #ifndef CORE_RULES_DATA_HOLD_H
 #define CORE_RULES_DATA_HOLD_H
 
@@ -51,13 +51,7 @@ const char *data_hold_describe_copies(const struct core *core, int32_t service,
 /* Replies to a request about a held service. Returns false if it is not held. */
 bool data_hold_refuses(const struct core *core, int32_t service, struct effects *effects);
 
-/* ---- data_choice.c */
-
 /* An operator has given up what the primary of this service had lost, if there is anything. */
-void data_choice_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
-
-/* This is data_hold_refuses for a failover, which may be the choice. */
-bool data_choice_answers(struct core *core, int32_t service, const struct fact *request,
-                         struct effects *effects);
+void data_hold_accept_loss(struct core *core, const struct fact *f, struct effects *effects);
 
 #endif

@@ -9,18 +9,6 @@
 void decide_member(const struct core *core, int32_t member, struct rule_trace *trace,
                    struct decision *decision);
 
-/* Where should this service be? For a service whose phase is steady. It acts: move the service to
- * target, or with NONE stop it where it is. */
-void decide_service(const struct core *core, int32_t service, struct rule_trace *trace,
-                    struct decision *decision);
-
-/* May its active member's node neither be asked nor be switched off, so that it has to stay? */
-bool decide_is_stuck(const struct core *core, int32_t service);
-
-/* The node on which a failover would skip the stop if a person declared the service stopped: the
- * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
-const char *decide_skippable_stop(const struct core *core, int32_t service);
-
 /* May anything be done automatically now, with this service (or NONE)? Otherwise settles the
  * decision by rule 2, 3, 20 or 22. */
 bool decide_is_allowed(const struct core *core, int32_t service, struct rule_trace *trace,
@@ -55,13 +43,5 @@ bool decide_is_general(enum rule rule);
 /* May this node be left because something failed there? Otherwise settles it by rule 29. */
 bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *trace,
                       struct decision *decision);
-
-/* Can the service end on its active node? Otherwise this settles it by rule 16, 23 or 31. */
-bool decide_can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
-                      struct decision *decision);
-
-/* Decides on this move, unless the rules about data or sites change or forbid it. */
-void decide_move(const struct core *core, struct rule_trace *trace, struct decision *decision,
-                 enum rule rule, int32_t target, const char *why);
 
 #endif

@@ -1,5 +1,6 @@
 /* Should a member be restarted? */
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 
@@ -10,10 +11,8 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/held_restarts.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
-#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/verdict.h"
 

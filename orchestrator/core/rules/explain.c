@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/address_check.h"

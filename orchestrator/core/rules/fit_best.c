@@ -2,11 +2,11 @@
 #include "orchestrator/core/rules/fit.h"
 
 #include "orchestrator/core/ledger/causes.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/sites.h"
 
 /* Returns how much speaks for a service that needs a place being here already. */

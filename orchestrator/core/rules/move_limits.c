@@ -1,12 +1,6 @@
 #include "orchestrator/core/rules/move_limits.h"
 
-#include "orchestrator/core/ledger/causes.h"
-#include "orchestrator/core/rules/address_check.h"
-#include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
-#include "orchestrator/core/rules/lapses.h"
-#include "orchestrator/core/rules/planned_move.h"
 
 /* Rule 10: next_ms is when the next move may be made. */
 static void settle_no_moves(const struct core *core, const struct service *s, int64_t next_ms,
@@ -77,25 +71,6 @@ bool move_limits_slow_down(const struct core *core, const struct service *s,
     }
     rule_pass(trace, RULE_HOLD_DOWN, "it was not moved recently");
     return false;
-}
-
-void move_limits_spend(struct core *core, int32_t service)
-{
-    struct service *s = core_service(core, service);
-    enum rule cause = (enum rule)s->cause;
-    bool is_failure = cause_has(cause, MOVE_BLAMES_NODE);
-    bool is_gone = core->rules >= RULES_SAFE && cause == RULE_OUT_OF_REACH;
-    if ((is_failure && !is_gone) || cause == RULE_FAILBACK ||
-        (cause == RULE_PROVIDER && planned_move_find_routed(core, service) != NONE))
-        budget_spend(&core_change_service(core, s)->moves, core->at_ms);
-    if (is_gone && !s->is_observed)
-        lapses_note_move(core, s->from);
-    if (cause_has(cause, MOVE_IS_TRIAL))
-        better_member_note_left(core, s->from);
-    if (cause == RULE_ADDRESS_CHECK)
-        address_check_note_move(core, service);
-    if (is_failure && s->target != s->from && (!s->is_observed || core->rules < RULES_HEALTH))
-        common_cause_note_left(core, core_member(core, s->from)->node);
 }
 
 void move_limits_forget(struct core *core, struct service *s)

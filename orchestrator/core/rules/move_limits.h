@@ -12,9 +12,6 @@ bool move_limits_has_none_left(const struct core *core, const struct service *se
 bool move_limits_slow_down(const struct core *core, const struct service *service,
                            struct rule_trace *trace, struct decision *decision);
 
-/* Records the move that the service has just begun, for all rules that limit further ones. */
-void move_limits_spend(struct core *core, int32_t service);
-
 /* The moves and restarts that were only reported in mode observe must not delay real ones. */
 void move_limits_forget(struct core *core, struct service *s);
 

@@ -6,7 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/causes.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -40,11 +40,11 @@ struct vip *planned_move_next_vip(const struct core *core, int32_t head, const s
 
 /* ---------------------------------------------------------------- before a move */
 
-/* Could the service as well stay on this node? */
-static bool is_optional(const struct core *core, int32_t service, int32_t node, enum rule cause)
+bool planned_move_is_optional(const struct core *core, int32_t service, int32_t node,
+                              enum rule rule)
 {
     int32_t member =
-        cause_has(cause, MOVE_MAY_STAY) ? dependency_member_on(core, service, node) : NONE;
+        cause_has(rule, MOVE_MAY_STAY) ? dependency_member_on(core, service, node) : NONE;
     if (member == NONE)
         return false;
     const struct node *n = core_node(core, node);
@@ -53,19 +53,19 @@ static bool is_optional(const struct core *core, int32_t service, int32_t node, 
 }
 
 /* Returns the node on which the whole group could stay, or NONE. */
-static int32_t find_origin(const struct core *core, int32_t head, enum rule cause)
+static int32_t find_origin(const struct core *core, int32_t head, enum rule rule)
 {
     const struct service *s = core_service(core, head);
     if (s->active == NONE || s->is_observed)
         return NONE;
     int32_t node = core_member(core, s->active)->node;
     for (int32_t i = head; i != NONE; i = next_service(core, head, i))
-        if (!is_optional(core, i, node, cause))
+        if (!planned_move_is_optional(core, i, node, rule))
             return NONE;
     return node;
 }
 
-static bool holds(const struct core *core, const struct vip *vip, enum rule cause,
+static bool holds(const struct core *core, const struct vip *vip, enum rule rule,
                   struct rule_trace *trace, struct decision *d)
 {
     char wait[32];
@@ -77,7 +77,7 @@ static bool holds(const struct core *core, const struct vip *vip, enum rule caus
                     vip->name, vip->provider.error);
         return true;
     }
-    if (cause == RULE_OPERATOR || core->at_ms >= vip->provider.retry_ms)
+    if (rule == RULE_OPERATOR || core->at_ms >= vip->provider.retry_ms)
         return false;
     rule_wake(d, vip->provider.retry_ms);
     rule_decide(d, trace, RULE_PROVIDER,
@@ -96,20 +96,20 @@ static bool is_returning(const struct vip *vip, int32_t node, struct rule_trace 
 }
 
 bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t from, int32_t to,
-                              enum rule cause, struct rule_trace *trace, struct decision *d)
+                              enum rule rule, struct rule_trace *trace, struct decision *d)
 {
     int32_t target = dependency_member_on(core, service, to);
     const char *fault = bgp_fault(core, target);
     int64_t retry_ms = bgp_has_omitted(core, target)
                            ? core_member_more(core, core_member(core, target))->left_until_ms
                            : 0;
-    if (fault == NULL && cause == RULE_DRAIN && core->at_ms < retry_ms &&
+    if (fault == NULL && rule == RULE_DRAIN && core->at_ms < retry_ms &&
         !core_service(core, service)->is_spread) {
         rule_wake(d, retry_ms);
         fault = _("it did not export the address last time; once that is mended, use 'ephorctl "
                   "failover'");
     }
-    if (fault == NULL || !is_optional(core, service, from, cause) ||
+    if (fault == NULL || !planned_move_is_optional(core, service, from, rule) ||
         bgp_fault(core, dependency_member_on(core, service, from)) != NULL)
         return false;
     rule_decide(d, trace, RULE_UNANNOUNCED, "clients could not follow a move to %s: %s",
@@ -117,37 +117,7 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
     return true;
 }
 
-bool planned_move_was_blocked_by(const struct core *core, int32_t follower)
-{
-    const struct service *s = core_service(core, follower);
-    return core->rules >= RULES_HEALTH && s->cause == RULE_ORDERED && s->active != NONE &&
-           s->from == s->active && dependency_head(core, follower) != follower &&
-           core_member_more(core, core_member(core, s->active))->failed_stops > 0;
-}
-
-/* Each attempt interrupts the followers that do stop. */
-static bool backs_off(const struct core *core, int32_t head, struct rule_trace *trace,
-                      struct decision *d)
-{
-    char wait[32];
-    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;) {
-        if (!planned_move_was_blocked_by(core, i))
-            continue;
-        const struct service *s = core_service(core, i);
-        int64_t retry_ms = core_service_more(core, s)->moved_ms +
-                           unconfirmed_stop_delay_ms(core, core_member(core, s->active), RETRY_MS);
-        if (core->at_ms >= retry_ms)
-            continue;
-        rule_wake(d, retry_ms);
-        rule_decide(d, trace, RULE_TOGETHER,
-                    "the last stop of %s failed; the next try to move is in %s", service_name(s),
-                    rule_time_left(core, trace, retry_ms, wait));
-        return true;
-    }
-    return false;
-}
-
-bool planned_move_waits(const struct core *core, int32_t service, int32_t target, enum rule cause,
+bool planned_move_waits(const struct core *core, int32_t service, int32_t target, enum rule rule,
                         struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
@@ -155,53 +125,29 @@ bool planned_move_waits(const struct core *core, int32_t service, int32_t target
         return false;
     int32_t node = core_member(core, s->active)->node;
     /* Followers that have not arrived yet fail their checks. */
-    bool may_stay = cause != RULE_OPERATOR && is_optional(core, service, node, cause);
-    bool may_all_stay = find_origin(core, service, cause) != NONE;
-    if (may_stay && cause != RULE_DRAIN && backs_off(core, service, trace, d))
-        return true;
+    bool may_stay = rule != RULE_OPERATOR && planned_move_is_optional(core, service, node, rule);
+    bool may_all_stay = find_origin(core, service, rule) != NONE;
+
     for (int32_t i = service; i != NONE && may_all_stay && target != NONE;
          i = next_service(core, service, i))
-        if (planned_move_lacks_route(core, i, node, core_member(core, target)->node, cause, trace,
+        if (planned_move_lacks_route(core, i, node, core_member(core, target)->node, rule, trace,
                                      d))
             return true;
     for (const struct vip *vip = NULL; (vip = planned_move_next_vip(core, service, vip)) != NULL;) {
         bool is_needed =
             target == NONE || site_allows_vip(core, vip, core_member(core, target)->node);
         if ((may_stay && is_returning(vip, node, trace, d)) ||
-            (may_all_stay && is_needed && holds(core, vip, cause, trace, d)))
+            (may_all_stay && is_needed && holds(core, vip, rule, trace, d)))
             return true;
     }
     return false;
 }
 
-bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum rule cause,
+bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum rule rule,
                             struct rule_trace *trace, struct decision *d)
 {
-    return vip->has_provider && is_optional(core, vip->service, vip->holder, cause) &&
-           (is_returning(vip, vip->holder, trace, d) || holds(core, vip, cause, trace, d));
-}
-
-bool planned_move_is_blocked_by(const struct core *core, int32_t follower)
-{
-    int32_t head = dependency_head(core, follower);
-    const struct service *s = core_service(core, follower), *h = core_service(core, head);
-    int32_t node = core_member(core, s->from)->node;
-    return core->rules >= RULES_HEALTH && s->cause == RULE_ORDERED && h->phase == PHASE_CLEARING &&
-           !h->is_stop_failed && h->from != NONE && core_member(core, h->from)->node == node &&
-           !core_node(core, node)->in_maintenance &&
-           is_optional(core, head, node, (enum rule)h->cause) &&
-           is_optional(core, follower, node, (enum rule)h->cause);
-}
-
-bool planned_move_awaits_stop(const struct core *core, int32_t service)
-{
-    for (int32_t i = NONE; (i = dependency_next_user(core, service, i)) != NONE;) {
-        const struct service *s = core_service(core, i);
-        if ((s->phase == PHASE_CLEARING || s->phase == PHASE_STOPPING) && s->from != NONE &&
-            planned_move_is_blocked_by(core, i))
-            return true;
-    }
-    return false;
+    return vip->has_provider && planned_move_is_optional(core, vip->service, vip->holder, rule) &&
+           (is_returning(vip, vip->holder, trace, d) || holds(core, vip, rule, trace, d));
 }
 
 static void set_origin(struct vip *vip, int32_t node, bool is_drained)
@@ -223,22 +169,24 @@ static void note_origin(const struct core *core, struct vip *vip, int32_t node)
         set_origin(vip, NONE, false);
 }
 
-void planned_move_note(struct core *core, int32_t service, enum rule cause)
+void planned_move_note(struct core *core, int32_t service, enum rule rule)
 {
     /* After a target has not taken over, the same move goes on with a placement. */
-    bool goes_on = cause == RULE_PLACE && core_service(core, service)->cause != RULE_PROVIDER;
-    if (goes_on || cause == RULE_PROVIDER || dependency_head(core, service) != service)
+    bool goes_on =
+        rule == RULE_PLACE && !ledger_was_moved_by(core_service(core, service), RULE_PROVIDER);
+    if (goes_on || rule == RULE_PROVIDER || dependency_head(core, service) != service)
         return;
-    int32_t node = find_origin(core, service, cause);
+    int32_t node = find_origin(core, service, rule);
     for (struct vip *vip = NULL; (vip = planned_move_next_vip(core, service, vip)) != NULL;)
         note_origin(core, vip, node);
 }
 
-void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule cause)
+void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule rule)
 {
-    if (core->rules >= RULES_PROVIDER_HEALTH && vip->has_provider && cause != RULE_PROVIDER)
+    if (core->rules >= RULES_PROVIDER_HEALTH && vip->has_provider && rule != RULE_PROVIDER)
         note_origin(core, vip,
-                    is_optional(core, vip->service, vip->holder, cause) ? vip->holder : NONE);
+                    planned_move_is_optional(core, vip->service, vip->holder, rule) ? vip->holder
+                                                                                    : NONE);
 }
 
 /* ---------------------------------------------------------------- how it ends */
@@ -269,7 +217,7 @@ static bool is_home(const struct core *core, int32_t head, const struct vip *vip
         return vip->phase == VIP_HELD && !is_away(vip);
     for (int32_t i = head; i != NONE; i = next_service(core, head, i)) {
         const struct service *s = core_service(core, i);
-        if (s->phase != PHASE_STEADY || s->active == NONE ||
+        if (ledger_is_moving(s) || s->active == NONE ||
             core_member(core, s->active)->node != vip->provider.origin)
             return false;
     }
@@ -316,8 +264,8 @@ int32_t planned_move_find_routed(const struct core *core, int32_t head)
 static bool is_drain_unannounced(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
-    return s->cause == RULE_DRAIN && s->from == member && s->vips != NONE && !s->is_tied &&
-           !activity_moves_by_command(s) && bgp_has_omitted(core, s->active) &&
+    return ledger_was_moved_by(s, RULE_DRAIN) && s->from == member && s->vips != NONE &&
+           !s->is_tied && !activity_moves_by_command(s) && bgp_has_omitted(core, s->active) &&
            bgp_fault(core, s->active) != NULL &&
            core->at_ms < core_vip(core, s->vips)->since_ms + EXPORT_KNOWN_MS;
 }

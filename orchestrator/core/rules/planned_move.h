@@ -11,29 +11,23 @@
 /* Returns the next address of the group that has a provider. Begin with NULL. */
 struct vip *planned_move_next_vip(const struct core *core, int32_t head, const struct vip *after);
 
+/* Could the service as well stay on this node? */
+bool planned_move_is_optional(const struct core *core, int32_t service, int32_t node,
+                              enum rule rule);
+
 /* These settle the decision if a move to this member has to wait. Without one, any site counts. */
-bool planned_move_waits(const struct core *core, int32_t service, int32_t target, enum rule cause,
+bool planned_move_waits(const struct core *core, int32_t service, int32_t target, enum rule rule,
                         struct rule_trace *trace, struct decision *d);
-bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum rule cause,
+bool planned_move_vip_waits(const struct core *core, const struct vip *vip, enum rule rule,
                             struct rule_trace *trace, struct decision *d);
 
 /* Likewise if, of these two nodes, only the first one can announce the addresses (rule 54). */
 bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t from, int32_t to,
-                              enum rule cause, struct rule_trace *trace, struct decision *d);
-
-/* Should the group stay, because this follower could not be stopped? A drain goes on, because the
- * services that were stopped for it could not be started there again. */
-bool planned_move_is_blocked_by(const struct core *core, int32_t follower);
-
-/* Did its last stop fail? Then the next automatic move waits, however well the follower works. */
-bool planned_move_was_blocked_by(const struct core *core, int32_t follower);
-
-/* Is a stop still open that would cancel the move of this service if it failed? */
-bool planned_move_awaits_stop(const struct core *core, int32_t service);
+                              enum rule rule, struct rule_trace *trace, struct decision *d);
 
 /* These remember the way back when a move begins. */
-void planned_move_note(struct core *core, int32_t service, enum rule cause);
-void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule cause);
+void planned_move_note(struct core *core, int32_t service, enum rule rule);
+void planned_move_note_vip(const struct core *core, struct vip *vip, enum rule rule);
 
 void planned_move_note_success(struct vip *vip);
 

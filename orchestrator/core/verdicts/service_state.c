@@ -4,10 +4,12 @@
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/probe.h"
-#include "orchestrator/core/recovery/spread.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -52,12 +54,53 @@ static bool awaits_primary(const struct core *core, int32_t service)
             awaited == COMMAND_ARM || awaited == COMMAND_START);
 }
 
+/* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment.
+ */
+static bool may_be_up(const struct core *core, const struct service *s)
+{
+    uint32_t count = dependency_count_working(core, s);
+    if (core->rules < RULES_HEALTH)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->vips != NONE;
+         i++) {
+        const struct member *m = core_member(core, i);
+        count += m->verdict == STATE_UNKNOWN && !m->was_down && core_is_active(core, i);
+    }
+    return count >= dependency_count_needed(core, s);
+}
+
+static enum state judge_spread(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    bool is_known = false, is_whole = true;
+    if (pool_of(core, s)->is_pool)
+        return pool_judge(core, s);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        is_known |= core_member(core, i)->is_known;
+        is_whole &= core_member(core, i)->verdict == STATE_OK || dependency_has_share(s);
+    }
+    bool is_up = dependency_is_up(core, service);
+    if (!is_up && !(is_known && may_be_up(core, s)))
+        return is_known ? STATE_CRITICAL : STATE_UNKNOWN;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
+        const struct vip *vip = core_vip(core, i);
+        bool has_no_place = vip->phase == VIP_FREE && fit_best(core, service, NONE) == NONE;
+        if (vip_is_down(core, vip) || vip_is_missing(core, vip) ||
+            (has_no_place && !s->is_observed))
+            return STATE_CRITICAL;
+        is_whole &= (vip->phase == VIP_HELD && bgp_vip_doubt(core, vip) == NULL) || s->is_observed;
+    }
+    if (!is_up)
+        return STATE_UNKNOWN;
+    return is_whole ? STATE_OK : STATE_WARNING;
+}
+
 enum state service_state_judge(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     enum state state = STATE_OK;
     if (s->is_spread)
-        return spread_state(core, service);
+        return judge_spread(core, service);
     if (s->active == NONE)
         return is_unexplored(core, service) ? STATE_UNKNOWN : STATE_CRITICAL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)

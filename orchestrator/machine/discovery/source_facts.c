@@ -3,7 +3,6 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/recovery.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/machine/adoption.h"
 #include "orchestrator/machine/discovery/departures.h"
@@ -253,7 +252,7 @@ static void settle_memberships(struct change *c, struct effects *effects)
     for (size_t i = 0; i < c->added_count; i++)
         departures_note_arrival(machine->core, c->added[i], is_first_list);
     parking_restore(machine);
-    recovery_settle(machine->core, effects);
+    core_settle(machine->core, effects);
 }
 
 static const char *why_removed(const struct change *c, int32_t node)

@@ -3,12 +3,12 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 
 bool repair_is_stateless(const struct core *core, int32_t service)
@@ -105,7 +105,7 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
     if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
         (s->is_tied && service_data(core, m->service).is_single))
         return false;
-    if (instances_find_rival(core, check->target, NULL, &(struct decision){0}) != RIVAL_NONE)
+    if (core_has_rival(core, check->target))
         return false;
     return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
 }

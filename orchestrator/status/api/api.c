@@ -3,8 +3,8 @@
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/profile.h"
@@ -246,7 +246,7 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
     jsonw_text(w, "rule_name", rule_name(rule));
     jsonw_text(w, "reason", why);
     jsonw_text(w, "unconfirmed_stop",
-               decide_skippable_stop(view->core, dependency_head(view->core, i)));
+               core_skippable_stop(view->core, dependency_head(view->core, i)));
     view_diagnose_service(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     notifications_write(w, view, service_name(s));

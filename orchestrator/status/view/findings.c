@@ -7,11 +7,11 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -232,7 +232,7 @@ static bool has_own_trouble(const struct view *view, int32_t i)
             return true;
     return ledger_is_moving(s) || election_is_split(view->core, s) ||
            ledger_find_leftover(view->core, s) != NONE ||
-           instances_problem(view->core, i, text) != STATE_OK ||
+           core_rival_problem(view->core, i, text) != STATE_OK ||
            replication_problem(view->core, i, text) != NULL || view_flaps(view, i, text);
 }
 

@@ -6,9 +6,9 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
@@ -305,7 +305,7 @@ static void write_service(const struct view *view, const struct finding *f, stru
         write_spread(view, s, rule, why, problem);
     } else if (rule == RULE_SITE_WAIT || rule == RULE_SITE_BUDGET || rule == RULE_PROBE_FIRST) {
         append(problem, why);
-    } else if (instances_problem(view->core, i, text) != STATE_OK) {
+    } else if (core_rival_problem(view->core, i, text) != STATE_OK) {
         append(problem, text);
     } else if (node == NULL || ledger_is_moving(s) || rule == RULE_NEWEST_DATA) {
         text_format_words(text, sizeof(text),

@@ -1,9 +1,10 @@
 /* Rule 47: two histories may each have had a primary, and an operator chooses one. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/recovery/move.h"
+#include "orchestrator/core/past/decide.h"
+#include "orchestrator/core/past/move.h"
+#include "orchestrator/core/past/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/move_compare.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -92,22 +93,4 @@ bool data_choice_answers(struct core *core, int32_t service, const struct fact *
     journal_reply(effects, true, "%s goes on with the data on %s", service_name(s),
                   f->request.node);
     return true;
-}
-
-void data_choice_accept_loss(struct core *core, const struct fact *f, struct effects *effects)
-{
-    int32_t service = core_find_service(core, f->request.service);
-    struct replication *r = replication_of(core, service);
-    bool is_spared = r != NULL && data_hold_find_spared(core, service) != NONE;
-    if (r == NULL || (!r->lost.is_known && !is_spared))
-        return;
-    r->is_chosen |= is_spared;
-    r->had_rival = false;
-    memset(&r->lost, 0, sizeof(r->lost));
-    stale_service(core, service);
-    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, f->request.author,
-                "accepted the loss of data of %s%s%s", f->request.service,
-                f->request.reason[0] ? ": " : "", f->request.reason);
-    journal_reply(effects, true, "resumed %s: the loss is accepted, and members may rejoin",
-                  f->request.service);
 }

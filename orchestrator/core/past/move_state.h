@@ -1,9 +1,9 @@
 /* Questions about a move in progress. */
-#ifndef CORE_RECOVERY_MOVE_STATE_H
-#define CORE_RECOVERY_MOVE_STATE_H
+#ifndef CORE_PAST_MOVE_STATE_H
+#define CORE_PAST_MOVE_STATE_H
 
 #include "orchestrator/core/core.h"
-#include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/past/instances.h"
 
 /* All that it can have there: what its node denies comes when it can. */
 bool move_has_vips(const struct core *core, int32_t service);

@@ -2,10 +2,10 @@
  * not run there any more, the policy does not ask, or the node was switched off. It may run there
  * all the same when that node is back, since an order has waited there or the service starts at
  * boot. So it is stopped there, and before it is started anywhere else. */
-#ifndef CORE_RECOVERY_UNCONFIRMED_STOP_H
-#define CORE_RECOVERY_UNCONFIRMED_STOP_H
+#ifndef CORE_PAST_UNCONFIRMED_STOP_H
+#define CORE_PAST_UNCONFIRMED_STOP_H
 
-#include "orchestrator/core/core.h"
+#include "orchestrator/core/past/past.h"
 
 /* Each try can interrupt a service that half stops, so the delay before the next one grows with
  * the failures of this member, from first_ms. */
@@ -16,9 +16,6 @@ int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *
 
 /* The service left this member without its node's word. */
 void unconfirmed_stop_note(struct core *core, int32_t member);
-
-/* The service is to run there now. */
-void unconfirmed_stop_forget(struct core *core, int32_t member);
 
 /* Of an idle member: begin to stop it if that is due, or lower *wake_ms to when it may be. True: it
  * begins. */

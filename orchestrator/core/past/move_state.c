@@ -1,11 +1,11 @@
-#include "orchestrator/core/recovery/move_state.h"
+#include "orchestrator/core/past/move_state.h"
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/past/move.h"
+#include "orchestrator/core/past/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
-#include "orchestrator/core/recovery/move.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
@@ -114,4 +114,45 @@ void move_report_outcome(const struct service *s, const struct fact *f, struct e
                 EVENT_OUTCOME, service_name(s), "%s on %s: %s%s%s",
                 order_kind_name(f->outcome.kind), f->outcome.node, result_name(f->outcome.result),
                 f->outcome.text[0] ? ": " : "", f->outcome.text);
+}
+
+static bool is_member_of(const struct service *s, int32_t member)
+{
+    return member == NONE ||
+           (member >= s->member_first && member < s->member_first + s->member_count);
+}
+
+bool move_is_whole(const struct core *core, const struct service *s)
+{
+    const struct service_more *more = core_service_more(core, s);
+    bool has_deadline = s->deadline_ms != NEVER_MS;
+    if (!is_member_of(s, s->active) || !is_member_of(s, s->from) || !is_member_of(s, s->target) ||
+        !is_member_of(s, more->better) || !is_member_of(s, more->after_member) ||
+        (more->after_order != 0 && more->after_member == NONE) ||
+        (s->is_stop_failed && s->from == NONE))
+        return false;
+    switch ((enum phase)s->phase) {
+    case PHASE_STEADY:
+    case PHASE_RELEASING:
+        return !has_deadline;
+    case PHASE_FENCING:
+    case PHASE_ISOLATING:
+        return !has_deadline && s->from != NONE;
+    case PHASE_PREPARING:
+    case PHASE_COMPARING:
+    case PHASE_ARMING:
+    case PHASE_ACQUIRING_FIRST:
+        return has_deadline && s->target != NONE;
+    case PHASE_CLEARING:
+        return has_deadline;
+    case PHASE_STOPPING:
+        return has_deadline && s->from != NONE;
+    case PHASE_STARTING:
+    case PHASE_ACQUIRING:
+    case PHASE_VERIFYING:
+        return has_deadline && s->target != NONE && s->active == s->target;
+    case PHASE_COUNT:
+        break;
+    }
+    return false;
 }

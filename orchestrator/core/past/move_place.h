@@ -1,9 +1,8 @@
 /* Records where a service is active, for the rules of other services on the same nodes. */
-#ifndef CORE_RECOVERY_MOVE_PLACE_H
-#define CORE_RECOVERY_MOVE_PLACE_H
+#ifndef CORE_PAST_MOVE_PLACE_H
+#define CORE_PAST_MOVE_PLACE_H
 
-#include "orchestrator/core/core.h"
-#include "orchestrator/core/rules/rule_trace.h"
+#include "orchestrator/core/past/past.h"
 
 /* Has the services decided again that share the node of this member, which may be NONE. */
 void move_look_around(struct core *core, int32_t member);
@@ -18,8 +17,13 @@ void move_cancel_group(struct core *core, int32_t follower, struct effects *effe
 /* Rule 28: the move counts as done, so that what would follow it can be reported, too. */
 void move_observe(struct core *core, int32_t service);
 
-/* Rule 49: the target becomes the active member without any command. */
-void move_adopt(struct core *core, int32_t service, const struct decision *d,
-                struct effects *effects);
+/* While its addresses are released: if the service works there, it goes back. True: so it does. */
+bool foreign_address_return(struct core *core, int32_t service, struct effects *effects);
+
+/* Enters the phase if the move still needs it. */
+bool move_compare_begin(struct core *core, int32_t service);
+
+/* Records the move that the service has just begun, for all rules that limit further ones. */
+void move_limits_spend(struct core *core, int32_t service);
 
 #endif

@@ -1,11 +1,11 @@
-#include "orchestrator/core/rules/instances.h"
+#include "orchestrator/core/past/instances.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/past/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/probe.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"

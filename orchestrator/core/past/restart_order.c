@@ -1,9 +1,9 @@
-#include "orchestrator/core/rules/restart_order.h"
+#include "orchestrator/core/past/restart_order.h"
 
+#include "orchestrator/core/past/instances.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
 
 /* NEVER-WORSE: A service is left alone where it could not be started again. An order to stop it on

@@ -1,7 +1,7 @@
-#include "orchestrator/core/rules/way_back.h"
+#include "orchestrator/core/past/way_back.h"
 
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/past/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"

@@ -1,16 +1,17 @@
 /* Every move has to pass these rules, whatever its reason is. */
-#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/past/decide.h"
 
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/foreign_address.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/past/group_stop.h"
+#include "orchestrator/core/past/instances.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/sites.h"
 
@@ -19,6 +20,7 @@ void decide_move(const struct core *core, struct rule_trace *trace, struct decis
 {
     if (!promotion_allows(core, core_member(core, target)->service, rule, &target, trace, d) ||
         !site_allows_move(core, target, rule, trace, d) ||
+        planned_move_backs_off(core, core_member(core, target)->service, rule, trace, d) ||
         planned_move_waits(core, core_member(core, target)->service, target, rule, trace, d) ||
         instances_find_rival(core, target, trace, d) != RIVAL_NONE)
         return;

@@ -1,4 +1,5 @@
-#include "orchestrator/core/recovery/spread.h"
+#include "orchestrator/core/past/spread.h"
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/rules/target_node.h"
 
 #include "orchestrator/base/text.h"
@@ -6,8 +7,9 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/past/move.h"
+#include "orchestrator/core/past/way_back.h"
 #include "orchestrator/core/recovery/fence.h"
-#include "orchestrator/core/recovery/move.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
@@ -20,52 +22,8 @@
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/shutdown.h"
-#include "orchestrator/core/rules/way_back.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
-
-/* ---------------------------------------------------------------- how many work */
-
-/* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment.
- */
-static bool may_be_up(const struct core *core, const struct service *s)
-{
-    uint32_t count = dependency_count_working(core, s);
-    if (core->rules < RULES_HEALTH)
-        return false;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->vips != NONE;
-         i++) {
-        const struct member *m = core_member(core, i);
-        count += m->verdict == STATE_UNKNOWN && !m->was_down && core_is_active(core, i);
-    }
-    return count >= dependency_count_needed(core, s);
-}
-
-enum state spread_state(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    bool is_known = false, is_whole = true;
-    if (pool_of(core, s)->is_pool)
-        return pool_judge(core, s);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        is_known |= core_member(core, i)->is_known;
-        is_whole &= core_member(core, i)->verdict == STATE_OK || dependency_has_share(s);
-    }
-    bool is_up = dependency_is_up(core, service);
-    if (!is_up && !(is_known && may_be_up(core, s)))
-        return is_known ? STATE_CRITICAL : STATE_UNKNOWN;
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
-        const struct vip *vip = core_vip(core, i);
-        bool has_no_place = vip->phase == VIP_FREE && fit_best(core, service, NONE) == NONE;
-        if (vip_is_down(core, vip) || vip_is_missing(core, vip) ||
-            (has_no_place && !s->is_observed))
-            return STATE_CRITICAL;
-        is_whole &= (vip->phase == VIP_HELD && bgp_vip_doubt(core, vip) == NULL) || s->is_observed;
-    }
-    if (!is_up)
-        return STATE_UNKNOWN;
-    return is_whole ? STATE_OK : STATE_WARNING;
-}
 
 /* ---------------------------------------------------------------- shares */
 
@@ -494,7 +452,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
 {
     struct vip *vip = core_vip(core, turn.vip);
     bool is_failure =
-        d->rule == RULE_MOVE || move_limits_is_trial(d->rule) || d->rule == RULE_OUT_OF_REACH;
+        d->rule == RULE_MOVE || cause_has(d->rule, MOVE_IS_TRIAL) || d->rule == RULE_OUT_OF_REACH;
     if (turn.target != NONE) {
         vip_grant(core, vip, core_member(core, turn.target)->node, effects);
         return;
@@ -510,7 +468,7 @@ static void carry_out(struct core *core, struct service *s, const struct decisio
         common_cause_note_left(core, vip->holder);
     if (is_failure && !is_gone)
         vip->moved_ms = core->at_ms;
-    if (move_limits_is_trial(d->rule))
+    if (cause_has(d->rule, MOVE_IS_TRIAL))
         better_member_note_left(core, dependency_member_on(core, vip->service, vip->holder));
     if (is_gone)
         lapses_note_move(core, dependency_member_on(core, vip->service, vip->holder));

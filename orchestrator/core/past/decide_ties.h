@@ -1,6 +1,6 @@
 /* Rules 26 and 27: what follows for a service from its ties with others. */
-#ifndef CORE_RULES_DECIDE_TIES_H
-#define CORE_RULES_DECIDE_TIES_H
+#ifndef CORE_PAST_DECIDE_TIES_H
+#define CORE_PAST_DECIDE_TIES_H
 
 #include "orchestrator/core/rules/rule_trace.h"
 

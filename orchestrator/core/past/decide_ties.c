@@ -1,14 +1,14 @@
-#include "orchestrator/core/rules/decide_ties.h"
+#include "orchestrator/core/past/decide_ties.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/past/decide.h"
+#include "orchestrator/core/past/instances.h"
+#include "orchestrator/core/past/restart_order.h"
 #include "orchestrator/core/rules/command_limit.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/instances.h"
 #include "orchestrator/core/rules/pause.h"
-#include "orchestrator/core/rules/restart_order.h"
 
 /* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
 static bool is_going(const struct core *core, const struct service *other)

@@ -2,10 +2,10 @@
  * are stopped. Each of them makes a move to nowhere with the cause RULE_RESTART_FIRST, and is then
  * "suspended": its start on the same node belongs to the restart, so a pause of the cluster does
  * not hold it. */
-#ifndef CORE_RULES_RESTART_ORDER_H
-#define CORE_RULES_RESTART_ORDER_H
+#ifndef CORE_PAST_RESTART_ORDER_H
+#define CORE_PAST_RESTART_ORDER_H
 
-#include "orchestrator/core/core.h"
+#include "orchestrator/core/past/past.h"
 
 enum { RULES_RESTART_ORDER = 17 };
 
@@ -15,9 +15,6 @@ int32_t restart_order_next_to_stop(const struct core *core, int32_t service, int
 /* Returns whether the restart still waits for such a service. The deadline is renewed while a stop
  * is in progress, because a chain takes longer than its first link. */
 bool restart_order_waits(const struct core *core, int32_t service, int64_t *deadline_ms);
-
-/* Returns the service whose restart waits for the stop of this one, or NONE. */
-int32_t restart_order_find_waiting(const struct core *core, int32_t service);
 
 bool restart_order_is_suspended(const struct service *s);
 bool restart_order_has_suspended(const struct core *core, int32_t service);

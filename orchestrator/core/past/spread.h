@@ -3,8 +3,8 @@
  * A member's share is the load of its addresses over its capacity. An address goes where the share
  * is smallest afterwards. One that has to leave its member (down, drained, out of reach) does so
  * under the rules of a move; when a member is fit again it gets one address at a time (rule 25). */
-#ifndef CORE_RECOVERY_SPREAD_H
-#define CORE_RECOVERY_SPREAD_H
+#ifndef CORE_PAST_SPREAD_H
+#define CORE_PAST_SPREAD_H
 
 #include "orchestrator/core/rules/rule_trace.h"
 
@@ -17,8 +17,5 @@ bool spread_advance(struct core *core, int32_t service, struct effects *effects)
 
 /* Its holder did not take this address: it goes to another one. */
 void spread_refused(struct core *core, struct vip *vip, struct effects *effects);
-
-/* The verdict of the service. */
-enum state spread_state(const struct core *core, int32_t service);
 
 #endif

@@ -1,6 +1,6 @@
 /* The move of a service from its active member to another one, phase by phase. */
-#ifndef CORE_RECOVERY_MOVE_H
-#define CORE_RECOVERY_MOVE_H
+#ifndef CORE_PAST_MOVE_H
+#define CORE_PAST_MOVE_H
 
 #include "orchestrator/core/core.h"
 #include "orchestrator/core/rules/rule_trace.h"

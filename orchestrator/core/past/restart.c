@@ -2,15 +2,17 @@
  * (restart_order.h), RESTARTING until the command has ended or its time is over, then CONFIRMING
  * until the checks agree or the grace is over. A restart that did not help is over all the same;
  * what then is for the rules to decide. */
-#include "orchestrator/core/recovery/restart.h"
+#include "orchestrator/core/past/restart.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/past/instances.h"
+#include "orchestrator/core/past/restart_order.h"
+#include "orchestrator/core/past/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
-#include "orchestrator/core/recovery/unconfirmed_stop.h"
 #include "orchestrator/core/replication/detach.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -20,8 +22,6 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/rules/instances.h"
-#include "orchestrator/core/rules/restart_order.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"

@@ -1,0 +1,30 @@
+/* What views, rolls and pairs ask of the life cycle, which they cannot include. */
+#include "orchestrator/core/questions.h"
+
+#include "orchestrator/core/past/past.h"
+
+void core_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                 struct decision *decision)
+{
+    decide_service(core, service, trace, decision);
+}
+
+bool core_is_stuck(const struct core *core, int32_t service)
+{
+    return decide_is_stuck(core, service);
+}
+
+const char *core_skippable_stop(const struct core *core, int32_t service)
+{
+    return decide_skippable_stop(core, service);
+}
+
+bool core_has_rival(const struct core *core, int32_t member)
+{
+    return instances_find_rival(core, member, NULL, &(struct decision){0}) != RIVAL_NONE;
+}
+
+enum state core_rival_problem(const struct core *core, int32_t service, char text[LINE_SIZE])
+{
+    return instances_problem(core, service, text);
+}
