@@ -265,7 +265,7 @@ static enum way_back way_back_of(const struct roll_view *view, const Ephor__Roll
         return WAY_THERE;
     if (strcmp(phase, "steady") != 0) {
         roll_because(why, "%s is %s", name, phase);
-        return !ledger_is_moving(s) ? WAY_CLOSED : WAY_MOVING;
+        return ledger_is_moving(s) ? WAY_MOVING : WAY_CLOSED;
     }
     if (s->active == member)
         return WAY_THERE;

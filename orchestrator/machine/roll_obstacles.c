@@ -164,7 +164,7 @@ static bool is_worked_on(const struct core *core, int32_t member, char why[LINE_
         return false;
     if (ledger_is_busy(m))
         return roll_because(why, "%s on %s is %s", service_name(s), node->name,
-                            step_name((enum step)m->step));
+                            ledger_member_name(m));
     if (ledger_find_leftover(core, s) == member)
         return roll_because(why, "%s may still run on %s: see 'ephorctl why %s'", service_name(s),
                             node->name, service_name(s));

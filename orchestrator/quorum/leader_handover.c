@@ -60,7 +60,7 @@ static bool has_most_services_elsewhere(const struct core *core, int32_t own)
     for (int32_t i = 0; i < core_member_count(core); i++) {
         const struct member *m = core_member(core, i);
         const struct service *s = core_service(core, m->service);
-        if (!ledger_is_moving(s) ? core_is_active(core, i) : s->from == i)
+        if (ledger_is_moving(s) ? ledger_goal(s).origin == i : core_is_active(core, i))
             balance += m->node == own ? -1 : 1;
     }
     return balance > 0;

@@ -198,7 +198,7 @@ static void blame_rules(const struct failure_world *w, int32_t service, struct f
         blame_fencing(w, service, &d, o);
     else if (o->track.has_hook_failed)
         blame(o, RULE_HOOK, BLAME_HOOK, _("the hook refuses every move"));
-    else if (o->track.has_stop_failed && is_retried && s->from == s->active)
+    else if (o->track.has_stop_failed && is_retried && ledger_goal(s).origin == s->active)
         blame(o, RULE_STOP_FAILED, BLAME_FENCE,
               _("it may still run, and its node cannot be fenced"));
     else if (setting_of(d.rule) != BLAME_NONE)

@@ -259,12 +259,12 @@ static bool has_position(const void *data, int32_t member)
 static void end_positions(struct simulation *p, struct simulated_order *o)
 {
     const struct service *s = core_service(p->core, o->service);
-    if (s->order == o->id)
+    if (ledger_move_command(s).id == o->id)
         simulation_positions(p->core, o->service, has_position, p);
     simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = o->due_ms});
-    o->phase =
-        ledger_awaited(s) == COMMAND_COMPARE && s->order == o->id ? PLAYED_ORDERED : PLAYED_OVER;
-    o->due_ms = s->deadline_ms;
+    struct ledger_command next = ledger_move_command(s);
+    o->phase = next.kind == COMMAND_COMPARE && next.id == o->id ? PLAYED_ORDERED : PLAYED_OVER;
+    o->due_ms = next.deadline_ms;
 }
 
 static void end_order(struct simulation *p, struct simulated_order *o)

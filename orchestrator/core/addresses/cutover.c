@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/move_limits.h"
@@ -215,10 +216,8 @@ static void finish(struct core *core, uint64_t group, enum cutover_stage stage, 
 /* The other program has stopped or demoted the services, so they are placed like new ones. */
 static void finish_vacant(struct core *core, uint64_t group, struct effects *effects)
 {
-    FOR_EACH_IN_GROUP (core, group, s) {
-        s->active = s->from = s->target = NONE;
-        s->is_stop_failed = false;
-    }
+    FOR_EACH_IN_GROUP (core, group, s)
+        ledger_forget_place(s);
     core_mark_all_stale(core);
     finish(core, group, CUTOVER_NONE, "no member has an address to adopt", effects);
 }

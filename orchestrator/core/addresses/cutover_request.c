@@ -49,7 +49,7 @@ static bool is_busy(const struct core *core, const struct service *s)
         if (ledger_is_busy(core_member(core, i)))
             return true;
     return ledger_is_moving(s) || core_service_more(core, s)->after_order != 0 ||
-           s->is_stop_failed || cutover_is_open(core, s);
+           ledger_has_failed_stop(s) || cutover_is_open(core, s);
 }
 
 static const char *find_objection(const struct core *core, int32_t service, const struct cutover *c)

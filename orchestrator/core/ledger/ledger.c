@@ -45,6 +45,18 @@ struct ledger_goal ledger_goal(const struct service *s)
                                 .since_ms = s->since_ms};
 }
 
+bool ledger_involves(const struct service *s, int32_t member)
+{
+    bool is_unfinished = ledger_is_moving(s) || s->is_stop_failed;
+    return s->active == member || (is_unfinished && (s->from == member || s->target == member));
+}
+
+void ledger_forget_place(struct service *s)
+{
+    s->active = s->from = s->target = NONE;
+    s->is_stop_failed = false;
+}
+
 /* ---------------------------------------------------------------- commands */
 
 enum command_kind ledger_awaited(const struct service *s)
@@ -124,12 +136,14 @@ static enum ledger_state state_of(const struct core *core, int32_t member)
     bool is_started = s->active == member && ledger_progress(s) >= GOAL_STARTING;
     if (node_is_off(core_node(core, m->node)))
         return LEDGER_INACTIVE;
+    if (s->is_spread) /* It is never stopped, whatever an earlier policy has left open. */
+        return LEDGER_ACTIVE;
     if (more->unconfirmed_stop_ms != 0 && !is_started)
         return core_service_more(core, s)->is_isolated && s->from == member ? LEDGER_ISOLATED
                                                                             : LEDGER_DOUBTFUL;
     if (s->active == member)
         return state_of_active(s);
-    if (s->is_spread || more->probe.instance == INSTANCE_FOUND)
+    if (more->probe.instance == INSTANCE_FOUND)
         return LEDGER_ACTIVE;
     if (more->probe.instance == INSTANCE_POSSIBLE)
         return LEDGER_DOUBTFUL;
@@ -161,6 +175,7 @@ void ledger_drop_move(struct service *s)
 
 void ledger_forget_move(struct service *s)
 {
+    s->order = 0;
     if (ledger_is_moving(s) || s->is_stop_failed)
         return;
     s->from = s->target = NONE;

@@ -46,6 +46,18 @@ static inline bool ledger_was_moved_by(const struct service *s, enum rule rule)
     return s->cause == rule;
 }
 
+/* Has that move ended because the stop failed? Then the service may still run at its origin. */
+static inline bool ledger_has_failed_stop(const struct service *s)
+{
+    return s->is_stop_failed;
+}
+
+/* Is the service active on this member, or does an unfinished move begin or end there? */
+bool ledger_involves(const struct service *s, int32_t member);
+
+/* The service has not run anywhere under Ephor, and is placed like a new one. */
+void ledger_forget_place(struct service *s);
+
 /* ---- commands */
 
 enum command_kind {

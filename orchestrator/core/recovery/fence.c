@@ -462,7 +462,7 @@ static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct eff
 /* One without devices is looked at only to tell that it would have to be off. */
 static bool is_to_be_looked_at(const struct node *node)
 {
-    return node->fence_timeout_ms > 0 || node->fence != FENCE_IDLE || node_is_unreachable(node) ||
+    return node->fence_timeout_ms > 0 || node_is_condemned(node) || node_is_unreachable(node) ||
            node->fence_rule != RULE_NONE;
 }
 
@@ -491,7 +491,7 @@ int64_t fence_next_ms(const struct core *core)
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++) {
         const struct node *node = core_node(core, i);
         bool has_end =
-            !node_is_off(node) && (node->fence != FENCE_IDLE || node->fence_timeout_ms > 0);
+            !node_is_off(node) && (node_is_condemned(node) || node->fence_timeout_ms > 0);
         if (has_end && node->fence_ms < next_ms)
             next_ms = node->fence_ms;
     }

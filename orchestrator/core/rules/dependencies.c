@@ -109,7 +109,7 @@ static int32_t next_active_user(const struct core *core, int32_t service, int32_
 {
     while ((i = dependency_next_user(core, service, i)) != NONE) {
         const struct service *user = core_service(core, i);
-        if (ledger_is_moving(user) || (user->active != NONE && !user->is_stop_failed))
+        if (ledger_is_moving(user) || (user->active != NONE && !ledger_has_failed_stop(user)))
             break;
     }
     return i;

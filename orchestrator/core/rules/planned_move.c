@@ -127,7 +127,6 @@ bool planned_move_waits(const struct core *core, int32_t service, int32_t target
     /* Followers that have not arrived yet fail their checks. */
     bool may_stay = rule != RULE_OPERATOR && planned_move_is_optional(core, service, node, rule);
     bool may_all_stay = find_origin(core, service, rule) != NONE;
-
     for (int32_t i = service; i != NONE && may_all_stay && target != NONE;
          i = next_service(core, service, i))
         if (planned_move_lacks_route(core, i, node, core_member(core, target)->node, rule, trace,

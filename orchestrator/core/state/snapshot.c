@@ -170,13 +170,13 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_gone_text(v);
     visit_u8(v, &m->step, STEP_DETACHING + 1);
     visit_u64(v, &more.order);
-    int64_t deadline_ms = !ledger_is_busy(m) ? NEVER_MS : m->wake_ms;
+    int64_t deadline_ms = ledger_is_busy(m) ? m->wake_ms : NEVER_MS;
     visit_deadline(v, &deadline_ms);
     visit_u32(v, &more.tries);
     visit_budget(v, &more.restarts);
     visit_u8(v, &m->rule, RULE_COUNT);
     visit_deadline(v, &m->wake_ms);
-    if (v->mode == VISIT_READ && (!ledger_is_busy(m)) != (deadline_ms == NEVER_MS))
+    if (v->mode == VISIT_READ && ledger_is_busy(m) != (deadline_ms != NEVER_MS))
         v->failed = true;
     if (v->mode == VISIT_READ && ledger_is_busy(m))
         m->wake_ms = deadline_ms;

@@ -69,7 +69,6 @@ static void add_service(struct slice_key *key, const struct core *core, const st
     s.state_since_ms = s.is_needed && s.verdict == STATE_CRITICAL
                            ? unless_older(core, s.state_since_ms, ALIKE_MS)
                            : 0;
-    s.order = 0;
     s.has_more = false;
     ledger_forget_move(&s);
     drop_expired(core, &more.moves, settings->moves_window_ms);

@@ -85,12 +85,9 @@ static bool is_in_use(const struct core *core, int32_t node)
     for (int32_t i = 0; i < core_vip_count(core); i++)
         if (core_vip(core, i)->holder == node)
             return true;
-    for (int32_t i = own->members; i != NONE; i = core_member(core, i)->next_on_node) {
-        const struct service *s = core_service(core, core_member(core, i)->service);
-        bool is_moving = ledger_is_moving(s) || s->is_stop_failed;
-        if (s->active == i || (is_moving && (s->from == i || s->target == i)))
+    for (int32_t i = own->members; i != NONE; i = core_member(core, i)->next_on_node)
+        if (ledger_involves(core_service(core, core_member(core, i)->service), i))
             return true;
-    }
     return false;
 }
 

@@ -128,12 +128,12 @@ static void fill_rejoin(struct order_list *list, const struct order *order, Epho
 static void fill_hook(const struct order_list *list, const struct order *order, Ephor__Order *to)
 {
     const struct core *core = list->quorum->machine.core;
-    const struct service *s = core_service(core, order->service);
-    to->cause = (char *)(uintptr_t)rule_name((enum rule)s->cause);
+    struct ledger_goal goal = ledger_goal(core_service(core, order->service));
+    to->cause = (char *)(uintptr_t)rule_name(goal.rule);
     to->beside = order->kind == ORDER_BEFORE && list->orders[list->count - 1].service != NULL &&
                  list->orders[list->count - 1].service->before_beside;
-    if (s->from != NONE)
-        to->from = core_node(core, core_member(core, s->from)->node)->name;
+    if (goal.origin != NONE)
+        to->from = core_node_of(core, goal.origin)->name;
 }
 
 static void fill_fence(struct order_list *list, const struct order *order, Ephor__Order *to)

@@ -49,7 +49,7 @@ static enum balancer_state judge_active(const struct core *core, int32_t member,
         report_maintenance(core_node(core, m->node), why);
         return BALANCER_DRAIN;
     }
-    if (!ledger_is_moving(s) || s->from != member)
+    if (!ledger_is_moving(s) || ledger_goal(s).origin != member)
         return BALANCER_UP;
     text_format(why, LINE_SIZE, "%s is being moved away: %s", service_name(s), ledger_move_help(s));
     return BALANCER_DRAIN;

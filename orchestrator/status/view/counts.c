@@ -80,16 +80,17 @@ void counts_adopt(struct counts *counts, const struct core *core)
     renumber(counts, core);
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        bool is_open = ledger_is_moving(s) && s->from != NONE;
+        struct ledger_goal goal = ledger_goal(s);
+        bool is_open = ledger_is_moving(s) && goal.origin != NONE;
         bool has_moved = core_service_more(core, s)->moved_ms > 0 || is_open || places[i] != 0;
         struct move_count *move = has_moved ? move_of(counts, core, i) : NULL;
         if (move == NULL)
             continue;
         move->is_open = is_open;
         move->moved_ms = core_service_more(core, s)->moved_ms;
-        move->began_ms =
-            move->moved_ms > 0 && ledger_was_moved_by(s, RULE_MOVE) ? move->moved_ms : s->since_ms;
-        move->from = s->from;
+        move->began_ms = move->moved_ms > 0 && ledger_was_moved_by(s, RULE_MOVE) ? move->moved_ms
+                                                                                 : goal.since_ms;
+        move->from = goal.origin;
         counts->open_moves += is_open;
         if (move->ended_wall_ms == 0 && !is_open)
             move->ended_wall_ms = wall_of(core, core_service_more(core, s)->moved_ms);
@@ -115,7 +116,7 @@ static void begin_move(struct counts *counts, const struct core *core, int32_t s
         move->began_ms = core->at_ms;
     counts->open_moves += !move->is_open;
     move->moved_ms = core_service_more(core, s)->moved_ms;
-    move->from = s->from;
+    move->from = ledger_goal(s).origin;
     move->is_open = true;
 }
 
@@ -141,8 +142,9 @@ static bool has_begun(const struct counts *counts, const struct core *core, int3
 {
     const struct service *s = core_service(core, service);
     const struct move_count *move = counts_move(counts, service);
-    bool is_moving =
-        ledger_is_moving(s) && s->from != NONE && s->target != NONE && s->target != s->from;
+    struct ledger_goal goal = ledger_goal(s);
+    bool is_moving = ledger_is_moving(s) && goal.origin != NONE && goal.member != NONE &&
+                     goal.member != goal.origin;
     return core_service_more(core, s)->moved_ms != move->moved_ms || (is_moving && !move->is_open);
 }
 

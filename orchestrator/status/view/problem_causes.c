@@ -155,8 +155,8 @@ static int32_t explain_address(const struct links *l, int32_t i, int32_t *node)
     const struct service *s = core_service(l->core, service);
     struct symptom symptom = {NONE, finding_since_ms(l->view, links_at(l, i))};
     int32_t holder = vip == NONE ? NONE : core_vip(l->core, vip)->holder, cause = NONE;
-    if (ledger_is_moving(s) && s->from != NONE) {
-        *node = core_member(l->core, s->from)->node;
+    if (ledger_is_moving(s) && ledger_goal(s).origin != NONE) {
+        *node = core_member(l->core, ledger_goal(s).origin)->node;
         cause = links_explain_by_node(l, *node, symptom);
     }
     if (cause == NONE && holder != NONE) {
