@@ -56,6 +56,30 @@ layering() { # DIR
                 printf "%s:%s: layering: one process includes \047%s\047 of another\n", $1, $2, part[2]
         }'
 }
+past() { # DIR: The old life cycle has one header, and only the core may include it.
+    (cd "$1" && grep -nE '#include "([^"]*/)?past/' $(sources "$1" | grep -vE '^(tests|orchestrator/core/past)/')) |
+        grep -vE '^orchestrator/core/[^:]+:[0-9]+:#include "orchestrator/core/past/past.h"' |
+        sed -E 's/^([^:]+:[0-9]+):.*/\1: past: only the core includes core\/past\/, and only past.h; see core\/questions.h/'
+}
+words_of() { # DIR LIST: Prints the names in a list of core/words.h, as alternatives of a pattern.
+    sed -n "/^#define $2(/,/[^\\]\$/ s/^ *X(\([A-Z_]*\),.*/\1/p" "$1/orchestrator/core/words.h" | paste -sd'|'
+}
+# The life cycle keeps its fields to itself and the ledger. Many other structures have a phase, a step or a cause, so a
+# field counts only in a file that knows services or members, and behind their usual names.
+ledger() { # DIR
+    local living holder words fields
+    living=$(sources "$1" | grep -E '^orchestrator/' | grep -vE '^orchestrator/core/(past/|ledger/|words\.[ch]|objects\.h)')
+    living=$(cd "$1" && grep -lE 'struct (service|member) |core_(service|member)\(' $living)
+    holder='(\<(s|m|h|service|member|head|user)|(core_service|core_member|service_of)\(([^()]|\([^()]*\))*\))(->|\.)'
+    words="\<(PHASE_($(words_of "$1" PHASE_LIST))|STEP_($(words_of "$1" STEP_LIST))|(phase|step)_(name|help))\>"
+    fields="$holder(phase|step|cause)\>|\<is_stop_failed\>|\<cause *[!=]= *RULE_"
+    # Snapshots and new policies copy these fields. The ends of a move are still open to the other rules of the core.
+    (cd "$1" && {
+        grep -HnE "$words|$fields" $living |
+            grep -vE '^orchestrator/core/state/(snapshot\.c:[0-9]+: +visit_\w+\(v, &|adopt\.c:[0-9]+: +to->is_stop_failed = )'
+        grep -HnE "$holder(from|target)\>" $(grep -v '^orchestrator/core/' <<<"$living")
+    }) | sed -E 's/^([^:]+:[0-9]+): *(.*)/\1: ledger: ask core\/ledger\/ledger.h instead: \2/'
+}
 libraries() { # DIR: who may know which library; shared objects have their own
     (cd "$1" && grep -nE '#include <(uv|libssh2|curl/curl|microhttpd|gnutls/[a-z]+|openssl/[a-z]+|cap-ng)\.h>' $(sources "$1") |
         grep -vE '^(orchestrator/sys/|checks/modules/|tests/)') | sed -E 's/^([^:]+:[0-9]+):.*<(.*)>.*/\1: library: only orchestrator\/sys\/ includes \2/'
@@ -121,6 +145,8 @@ cycles() { # OBJECTS...
 
 own_rules() { # DIR
     layering "$1"
+    past "$1"
+    ledger "$1"
     libraries "$1"
     banned "$1"
     clocks "$1"
@@ -168,6 +194,16 @@ lint_planted() {
     planted=()
     plant layering orchestrator/core/step.c '#include "orchestrator/sys/loop/loop.h"'
     plant layering orchestrator/actor/node.c '#include "orchestrator/status/view/view.h"'
+    plant past orchestrator/core/rules/fit.c '#include "orchestrator/core/past/move.h"'
+    plant past orchestrator/machine/replay.c '#include "orchestrator/core/past/past.h"'
+    plant ledger orchestrator/core/rules/sites.c 'case PHASE_ACQUIRING_FIRST:'
+    plant ledger orchestrator/core/rules/pause.c 'bool b = now >= STEP_DETACHING;'
+    plant ledger orchestrator/core/rules/lapses.c 'bool b = cause != RULE_MOVE;'
+    plant ledger orchestrator/core/state/snapshot.c 'if (s->phase)'
+    plant ledger orchestrator/machine/roll_decide.c 'int i = table[core_member(core, f(i))->step];'
+    plant ledger orchestrator/quorum/pair/repair_rule.c 'bool b = other->is_stop_failed;'
+    plant ledger orchestrator/status/view/counts.c 'switch (s->cause) {'
+    plant ledger orchestrator/simulation/simulation.c 'int i = s->from;'
     plant library checks/tcp.c '#include <uv.h>'
     plant 'banned function' orchestrator/base/text.c 'void f(char *d) { strcpy(d, "x"); }'
     plant clock orchestrator/quorum/quorum.c 'void f(void) { clock_gettime(0, 0); }'
