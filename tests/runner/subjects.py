@@ -59,7 +59,7 @@ SUBJECTS = {
     "proxies": Subject("doc/logins status/pages/ status/map/ status/access status/hosts ctl/server", "reverse_proxies"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
-    "pair": Subject("consensus/lineage core/rules/data_ core/rules/parting machine/histories "
+    "pair": Subject("consensus/lineage core/*/data core/rules/parting machine/histories "
                     "quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
                     "lab/pair* *_pair *_pair_*"),
     "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
@@ -73,7 +73,8 @@ SUBJECTS = {
                         "lab/probes "
                         "lab/failover lab/recovery lab/many_eyes lab/diagnosis lab/operate lab/rolling outages/* "
                         "*/explorer */tests/sim/*"),
-    "releases": Subject("proto/ machine/ core/state/ consensus/store/ ctl/ status/api/", "lab/upgrade releases/*"),
+    "releases": Subject("proto/ machine/ core/state/ core/past/ core/ledger/ consensus/store/ ctl/ status/api/",
+                        "lab/upgrade releases/*"),
     "roles": Subject("actions/node/ actions/scripts/role actions/scripts/order *role_lease actor/commands",
                      "warden agent_systemd lab/role_lease"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
