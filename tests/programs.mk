@@ -89,6 +89,7 @@ FAST_UNITS = \
 	test_late_rejoin \
 	test_lease \
 	test_lease_guards \
+	test_ledger \
 	test_linearizable_reads \
 	test_link \
 	test_listeners \
@@ -370,6 +371,8 @@ test_lease_SOURCES = tests/unit/test_lease.c
 test_lease_guards_SOURCES = tests/leases/test_leader_guards.c tests/leases/test_node_guards.c \
 	tests/leases/test_release_guards.c tests/sim/kernel.c
 test_lease_guards_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms
+test_ledger_SOURCES = tests/ledger/test_causes.c tests/ledger/test_data.c tests/ledger/test_goals.c \
+	tests/ledger/test_instances.c tests/ledger/test_standing.c
 test_linearizable_reads_SOURCES = tests/unit/test_linearizable_reads.c
 test_link_SOURCES = tests/unit/test_link.c
 test_listeners_SOURCES = tests/unit/test_listeners.c
