@@ -173,6 +173,7 @@ FAST_UNITS = \
 	test_text \
 	test_serving \
 	test_ticket \
+	test_time \
 	test_timeline \
 	test_times \
 	test_tls_link \
@@ -513,6 +514,8 @@ test_tcp_SOURCES = tests/unit/test_tcp.c
 test_serving_SOURCES = tests/health/test_serving.c
 test_tcp_prompt_SOURCES = tests/unit/test_tcp_prompt.c
 test_text_SOURCES = tests/unit/test_text.c
+test_time_SOURCES = tests/time/test_gap_meter.c tests/time/test_gaps.c tests/time/test_readings.c \
+	tests/ctl/stage_policy.c
 test_timeline_SOURCES = tests/unit/test_timeline.c tests/ctl/stage_policy.c
 test_times_SOURCES = tests/unit/test_times.c orchestrator/ctl/times.c
 test_tls_link_SOURCES = tests/unit/test_tls_link.c tests/unit/tls_fixture.c

@@ -14,6 +14,7 @@
 #include "orchestrator/core/limits.h"
 #include "orchestrator/core/node_set.h"
 #include "orchestrator/core/objects.h"
+#include "orchestrator/core/real_time.h"
 #include "orchestrator/core/recovery/order.h"
 #include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/core/words.h"
@@ -63,8 +64,8 @@ struct controller_state {
 };
 
 /* All controllers must change their behaviour at the same entry, so the rules have versions. A
- * cluster follows core.rules, which begins at core_rules_first, the oldest released version, and
- * becomes core_rules_max once every controller supports that. */
+ * cluster follows core.rules, which becomes core_rules_max once every controller supports that. A
+ * log begins with the rules that its first entry names, or else with core_rules_first. */
 extern const uint32_t core_rules_first, core_rules_max;
 enum { RULES_SAFE = 15, RULES_TWO_CLOCKS = 16, RULES_TRUTHFUL = 16, RULES_STOP_LEASE = 16 };
 enum { RULES_DATA = 16, RULES_ISOLATED_LEADER = 16, RULES_FRESH_REACH = 16 };
@@ -73,6 +74,7 @@ enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 1
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
 enum { RULES_HEALTH = 17, RULES_ALONE = 17 };
+enum { RULES_NAMED = 18 };
 enum { RULES_SCORES = 17, RULES_ISOLATION = 17, RULES_MONITOR = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */
@@ -142,6 +144,7 @@ struct core {
     STRUCT_GROUP(state, {
         struct fallback fallback;
         struct parting parting;
+        struct time_gaps gaps;
         struct budget fences;          /* Rule 23 has begun these. */
         uint32_t rules;                /* The cluster follows this version. */
         bool is_controller_list_known; /* Until then, every controller that reports counts. */

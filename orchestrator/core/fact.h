@@ -1,7 +1,7 @@
 /* A fact: an entry of the replicated log as the core sees it. Facts are the only thing that
  * changes shared state. Time comes in with them: at_ms is core time, which the leader continues
  * from where the log left it; it never runs backwards (the core clamps it) and stands still while
- * nobody leads. wall_ms is for people only and decides nothing. */
+ * there is no leader (real_time.h). wall_ms is for people only and decides nothing. */
 #ifndef CORE_FACT_H
 #define CORE_FACT_H
 

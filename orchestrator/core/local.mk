@@ -88,6 +88,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/move_limits.c orchestrator/core/rules/move_limits.h \
 	orchestrator/core/rules/data_hold.c orchestrator/core/rules/data_hold.h \
 	orchestrator/core/rules/parting.c \
+	orchestrator/core/real_time.c orchestrator/core/real_time.h \
 	orchestrator/core/rules/pause.c orchestrator/core/rules/pause.h \
 	orchestrator/core/rules/profile.c orchestrator/core/rules/profile.h \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
@@ -103,6 +104,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/state/snapshot_membership.c \
 	orchestrator/core/state/snapshot_replication.c \
 	orchestrator/core/state/snapshot_restraint.c \
+	orchestrator/core/state/snapshot_time.c \
 	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
 	orchestrator/core/verdicts/check_news.c orchestrator/core/verdicts/check_news.h \
 	orchestrator/core/verdicts/controller_facts.c \
@@ -113,6 +115,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/verdicts/item_set.h \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/opinion.c orchestrator/core/verdicts/opinion.h \
+	orchestrator/core/verdicts/onset.c orchestrator/core/verdicts/onset.h \
 	orchestrator/core/verdicts/partial.c orchestrator/core/verdicts/partial.h \
 	orchestrator/core/verdicts/probation.c orchestrator/core/verdicts/probation.h \
 	orchestrator/core/verdicts/survey.c orchestrator/core/verdicts/survey.h \

@@ -14,6 +14,7 @@
 #include "orchestrator/core/service_settings.h"
 #include "orchestrator/core/struct_group.h"
 #include "orchestrator/core/verdicts/item_set.h"
+#include "orchestrator/core/words.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -133,7 +134,15 @@ struct definition {      /* of a check, as far as it can make the check fail */
     uint32_t timeout_ms; /* It is not in the digest, because a longer one does no harm. */
 };
 
+enum { ONSET_URGENT = STATE_UNKNOWN + 1 }; /* A check is critical, although its target serves. */
+
+struct onset {     /* of a problem whose verdict has been UNKNOWN since: verdicts/onset.h */
+    int64_t at_ms; /* 0: There is none. */
+    uint8_t state; /* enum state, or ONSET_URGENT */
+};
+
 struct check_more { /* More state, for checks that are not simply OK. */
+    struct onset onset;
     struct partial partial;
     struct check_news news;
     struct census census;
@@ -199,6 +208,7 @@ struct node {
         uint8_t verdict; /* of its own checks; OK if it has none */
         uint8_t told;    /* the last verdict in the journal */
         int64_t since_ms;
+        struct onset onset;
         bool is_silent;                    /* health_is_silent, from RULES_HEALTH on */
         int64_t parent_back_ms;            /* when this parent last ceased to be down; 0: never */
         uint8_t guard;                     /* enum guard, as the actors report it */
@@ -302,6 +312,7 @@ struct member_probe {
 };
 
 struct member_more { /* More state, for members that have failed or were restarted. */
+    struct onset onset;
     struct member_probe probe;
     struct budget restarts;
     uint32_t tries;           /* restarts in this incident */
@@ -402,6 +413,7 @@ struct service_more {
     });
     int32_t role_vip; /* scratch: the VIP of its leased role, plus 1 */
     STRUCT_GROUP(state, {
+        struct onset onset;
         struct budget moves;
         int64_t moved_ms;        /* of the last move; 0: never */
         int32_t after_member;    /* the target of the last move, while its hook runs */

@@ -1,6 +1,7 @@
 #include "orchestrator/diagnosis/outage.h"
 
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 
@@ -33,8 +34,8 @@ static int64_t guess_down_ms(const struct core *core, int32_t node)
     int64_t newest_ms = 0;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct check *check = core_check(core, i);
-        if (check->verdict != STATE_OK && check->since_ms > newest_ms)
-            newest_ms = check->since_ms;
+        if (check->verdict != STATE_OK && onset_of_check(core, check) > newest_ms)
+            newest_ms = onset_of_check(core, check);
     }
     return newest_ms != 0 ? newest_ms : core->at_ms;
 }

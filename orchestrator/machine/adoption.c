@@ -379,6 +379,8 @@ static bool carry_state(struct successor *s, const struct machine *machine, cons
         s->core = make_core(s, retiring);
     }
     s->core->term = machine->term;
+    if (machine->core == NULL && fact->policy->rules >= RULES_NAMED)
+        s->core->rules = fact->policy->rules;
     if (machine->core != NULL && machine->core->rules >= RULES_HEALTH &&
         fact->body_case == EPHOR__FACT__BODY_POLICY)
         changed_checks_mark(s->core, &s->shared->bytes, machine->core,

@@ -22,6 +22,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/machine.c \
 	orchestrator/machine/same_numbers.c orchestrator/machine/machine.h \
 	orchestrator/machine/machine_snapshot.c \
+	orchestrator/machine/gap_facts.c orchestrator/machine/gap_facts.h \
 	orchestrator/machine/histories.c orchestrator/machine/histories.h \
 	orchestrator/machine/moves.c orchestrator/machine/moves.h \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \

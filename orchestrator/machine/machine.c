@@ -6,6 +6,7 @@
 #include "orchestrator/machine/adoption.h"
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/gap_facts.h"
 #include "orchestrator/machine/histories.h"
 #include "orchestrator/machine/label_downtimes.h"
 #include "orchestrator/machine/policy/policy_fields.h"
@@ -332,7 +333,9 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
 {
     effects->diagnoser = &journal_diagnoser;
     lend_lines(machine, effects);
+    uint32_t rules = gap_facts_begin_entry(machine, term, message);
     take_fact(machine, index, term, message, effects, adopted);
+    gap_facts_end_entry(machine, rules, message);
     effects->more_max += machine->more_lines != NULL;
     if (effects->dropped > 0)
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "journal",

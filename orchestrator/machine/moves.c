@@ -57,7 +57,7 @@ int64_t moves_last_wall_ms(const struct moves *moves, const struct core *core, i
     for (uint32_t i = moves->count; i-- > 0 && !s->is_spread;)
         if (strcmp(moves->list[i].service, service_name(s)) == 0)
             return moves->list[i].wall_ms;
-    return moved_ms <= 0 || core->wall_ms <= 0 ? 0 : core->wall_ms - (core->at_ms - moved_ms);
+    return real_time_date(core, moved_ms);
 }
 
 bool moves_to_snapshot(const struct moves *moves, Ephor__Snapshot *snapshot)

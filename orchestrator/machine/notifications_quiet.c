@@ -15,6 +15,7 @@
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/diagnosis/diagnose.h"
@@ -109,19 +110,19 @@ bool object_exists(const struct object *object)
 int64_t object_since_ms(const struct core *core, const struct object *o)
 {
     if (o->check != NONE)
-        return core_check(core, o->check)->since_ms;
+        return onset_of_check(core, core_check(core, o->check));
     if (o->vip != NONE)
         return core_vip(core, o->vip)->since_ms;
     if (o->member != NONE)
-        return core_member(core, o->member)->since_ms;
+        return onset_of_member(core, core_member(core, o->member));
     if (o->service != NONE)
         return core_service(core, o->service)->verdict == STATE_OK
                    ? 0
-                   : core_service(core, o->service)->state_since_ms;
+                   : onset_of_service(core, core_service(core, o->service));
     if (o->node == NONE)
         return 0;
     const struct node *node = core_node(core, o->node);
-    return node->verdict != STATE_OK   ? node->since_ms
+    return node->verdict != STATE_OK   ? onset_of_node(node)
            : node_is_unreachable(node) ? node->reach_since_ms
                                        : 0;
 }
@@ -406,7 +407,7 @@ const struct silence *notifications_silence_by_name(const struct notifications *
 
 static bool is_excused(const struct core *core, int32_t node, int64_t wall_ms)
 {
-    return node != NONE && shutdown_excuses(core, node, core->at_ms + wall_ms - core->wall_ms);
+    return node != NONE && shutdown_excuses(core, node, real_time_now(core, wall_ms));
 }
 
 static bool is_away_as_planned(const struct core *core, int32_t node, int64_t wall_ms)

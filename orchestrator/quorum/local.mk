@@ -3,6 +3,7 @@ noinst_LIBRARIES += libquorum.a
 libquorum_a_SOURCES = \
 	orchestrator/quorum/catch_up.c orchestrator/quorum/catch_up.h \
 	orchestrator/quorum/clock_health.c orchestrator/quorum/clock_health.h \
+	orchestrator/quorum/gap_meter.c orchestrator/quorum/gap_meter.h \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/connectivity.h \
 	orchestrator/quorum/connectivity_report.c orchestrator/quorum/connectivity_report.h \
 	orchestrator/quorum/fast_timing.c orchestrator/quorum/fast_timing.h \

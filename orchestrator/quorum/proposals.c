@@ -16,7 +16,7 @@ enum {
     WAIT_MAX_MS = 8000, /* less than an operator's request waits for its answer */
     RESEND_MS =
         1000, /* a leader may drop what it is given, such as before it knows that it leads */
-    TAIL_MAX = 32,
+    TAIL_MAX = 72,
 };
 
 struct proposal {
@@ -29,8 +29,7 @@ struct proposal {
     bool *is_pending; /* NULL: nobody asks */
     uint64_t sequence;
     uint64_t epoch; /* in which it was sent last */
-    int64_t sent_ms;
-    int64_t deadline_ms;
+    int64_t made_ms, sent_ms;
     uint8_t *bytes; /* the packed fact, and room for what is said anew each time: see complete */
     size_t size;
 };
@@ -128,13 +127,29 @@ static bool forward(struct quorum *q, uint8_t *bytes, size_t size)
     return cluster_talk(q, q->leader, TALK_OF(FORWARD, forward, &forward)) == ERR_OK;
 }
 
+void proposals_stamp(const struct quorum *q, Ephor__Fact *fact, Ephor__Gap *gap)
+{
+    fact->at_ms = quorum_at_ms(q);
+    fact->gap = NULL;
+    if (q->machine.core != NULL && q->machine.core->gaps.term == q->term)
+        return;
+    ephor__gap__init(gap);
+    gap->length_ms = q->gap.ms;
+    gap->is_bound = q->gap.is_known;
+    gap->clock = q->gap_meter.clock;
+    gap->offset_ms = q->base_mono_ms - q->base_at_ms;
+    fact->gap = gap;
+}
+
 /* Behind the fact stands what another time of sending says otherwise: two messages in a row are
  * one. Returns the size of both. */
 static size_t complete(const struct quorum *q, struct proposal *p, uint64_t previous)
 {
     Ephor__Fact tail = EPHOR__FACT__INIT;
+    Ephor__Gap gap;
     tail.previous = previous;
-    tail.at_ms = q->is_leading ? quorum_at_ms(q) : 0;
+    if (q->is_leading)
+        proposals_stamp(q, &tail, &gap);
     PRE(ephor__fact__get_packed_size(&tail) <= TAIL_MAX);
     return p->size + ephor__fact__pack(&tail, p->bytes + p->size);
 }
@@ -218,8 +233,10 @@ static void propose_forwarded(struct quorum *q, uint32_t from, Ephor__Fact *fact
         return;
     proposals_check_clock(q);
     stamp_seat(fact, cluster_seat_of(q, from));
-    fact->at_ms = quorum_at_ms(q);
-    ProtobufCBinaryData bytes = message_to_bytes(fact);
+    Ephor__Fact stamped = *fact;
+    Ephor__Gap gap;
+    proposals_stamp(q, &stamped, &gap);
+    ProtobufCBinaryData bytes = message_to_bytes(&stamped);
     propose_here(q, bytes.data, bytes.len, 0);
     free(bytes.data);
 }
@@ -296,14 +313,16 @@ static void add(struct quorum *q, Ephor__Fact *fact, struct proposal end)
     fact->author = q->controller;
     fact->run = all->run;
     fact->sequence = ++all->sequence;
-    size_t size = ephor__fact__get_packed_size(fact);
+    Ephor__Fact unstamped = *fact;
+    unstamped.gap = NULL;
+    size_t size = ephor__fact__get_packed_size(&unstamped);
     *p = end;
     p->sequence = fact->sequence;
-    p->deadline_ms = now_mono_ms() + WAIT_MAX_MS;
+    p->made_ms = now_mono_ms();
     p->bytes = malloc(size + TAIL_MAX);
     p->size = size;
     PRE(p->bytes != NULL);
-    message_pack(fact, p->bytes);
+    message_pack(&unstamped, p->bytes);
     int err = refusal(q, p->kind);
     if (all->tail == NULL)
         all->head = p;
@@ -335,11 +354,15 @@ void proposals_add_state(struct quorum *q, enum proposal_kind kind, Ephor__Fact 
     add(q, fact, (struct proposal){.kind = kind, .is_pending = is_pending});
 }
 
-void proposals_applied(struct quorum *q, uint32_t author, uint64_t run, uint64_t sequence,
-                       uint64_t index)
+void proposals_applied(struct quorum *q, const Ephor__Fact *fact)
 {
-    if (author == q->controller && run == q->proposals.run)
-        finish(q, sequence, ERR_OK, index);
+    const struct author *author = &q->machine.last;
+    bool is_own = author->id == q->controller && author->run == q->proposals.run;
+    const struct proposal *p = is_own ? find(q, author->sequence) : NULL;
+    if (p == NULL)
+        return;
+    gap_meter_note_own(&q->gap_meter, fact->at_ms, p->made_ms);
+    finish(q, p->sequence, ERR_OK, q->machine.index);
 }
 
 void proposals_refused(struct quorum *q, uint64_t sequence)
@@ -382,7 +405,7 @@ void proposals_on_forward(struct quorum *q, uint32_t from, const Ephor__Forward 
 void proposals_expire(struct quorum *q)
 {
     int64_t now_ms = now_mono_ms();
-    while (q->proposals.head != NULL && q->proposals.head->deadline_ms <= now_ms)
+    while (q->proposals.head != NULL && q->proposals.head->made_ms + WAIT_MAX_MS <= now_ms)
         finish(q, q->proposals.head->sequence, ERR_TIMEOUT, 0);
     const struct proposal *head = q->proposals.head;
     if (head != NULL && !q->is_leading && head->epoch == q->proposals.epoch &&

@@ -57,9 +57,12 @@ void proposals_restart(struct quorum *quorum);
 void proposals_on_leading(struct quorum *quorum);
 void proposals_go_on(struct quorum *quorum);
 
-/* The machine has applied a fact of this author. */
-void proposals_applied(struct quorum *quorum, uint32_t author, uint64_t run, uint64_t sequence,
-                       uint64_t index);
+/* The leader gives a fact its core time, and the first ones of its term also the gap before that.
+ * The fact borrows `gap`. */
+void proposals_stamp(const struct quorum *quorum, Ephor__Fact *fact, Ephor__Gap *gap);
+
+/* The machine has just applied this fact, which is NULL if the entry was none. */
+void proposals_applied(struct quorum *quorum, const Ephor__Fact *fact);
 
 /* The leader refused to propose one of this process: it ends with ERR_REFUSED. */
 void proposals_refused(struct quorum *quorum, uint64_t sequence);

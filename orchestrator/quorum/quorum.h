@@ -15,6 +15,7 @@
 #include "orchestrator/quorum/connectivity.h"
 #include "orchestrator/quorum/fast_timing.h"
 #include "orchestrator/quorum/freeze.h"
+#include "orchestrator/quorum/gap_meter.h"
 #include "orchestrator/quorum/leader_handover.h"
 #include "orchestrator/quorum/linearizable_reads.h"
 #include "orchestrator/quorum/members/certificate.h"
@@ -76,6 +77,7 @@ struct quorum {
     bool is_leading;
     uint64_t term;                    /* in which this controller leads, or led last */
     int64_t base_at_ms, base_mono_ms; /* core time runs from here while leading */
+    struct age gap;                   /* It stood still for so long before. */
     uint64_t reported_term;           /* the leader fact of this term is in the log */
     bool is_state_withheld;           /* from the status process */
     bool is_tick_proposed;
@@ -85,6 +87,7 @@ struct quorum {
     char storage_text[ERR_TEXT_SIZE];
     struct catch_up catch_up;
     struct clock_health clock_health;
+    struct gap_meter gap_meter;
     struct fast_timing fast;
     struct freeze freeze;
     bool is_lag_proposed, is_connectivity_proposed; /* one fact of each at a time */

@@ -10,6 +10,8 @@
 #ifndef STATUS_LIST_COLUMNS_H
 #define STATUS_LIST_COLUMNS_H
 
+#include "orchestrator/core/verdicts/onset.h"
+
 /* The page writes service i. In the terminal a row may also be a member. */
 #define SERVICE_COLUMNS(BOTH, PAGE, TERMINAL)                                                     \
     BOTH("service", N_("Service"), put_service(p, i), "", cell_service, 0)                        \
@@ -61,7 +63,8 @@
     PAGE("results", N_("Newest results"), graph_results(p, i))                                     \
     PAGE("answer", N_("Last answer"), put_answer(p, i))                                            \
     PAGE("took", N_("Duration"), put_took(p, result))                                              \
-    BOTH("since", N_("Since"), put_time(p, view_wall_ms(p->view, check->since_ms)), "since",       \
+    BOTH("since", N_("Since"),                                                                     \
+         put_time(p, view_wall_ms(p->view, onset_of_check(p->view->core, check))), "since",        \
          cell_age, 0)                                                                              \
     TERMINAL("took_ms", "duration_ms", cell_number, COLUMN_WIDE | COLUMN_RIGHT)                    \
     TERMINAL("runs", "runs", cell_number, COLUMN_WIDE | COLUMN_RIGHT)                              \

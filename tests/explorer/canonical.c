@@ -81,6 +81,7 @@ static uint8_t cause_form(const struct service *s)
 static void more_form(struct service_more *more, const struct service *s, int64_t now_ms,
                       struct names *names)
 {
+    memset(&more->onset, 0, sizeof(more->onset));
     const struct service_settings *settings = service_settings(s);
     int64_t span_ms = s->is_stop_failed ? STOP_AGAIN_MS << (FAILED_STOPS_MAX - 1) : STOP_AGAIN_MS;
     more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, span_ms, 0);
@@ -147,6 +148,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
     m->rule = RULE_NONE;
     if (m->has_more) {
         struct member_more *more = core_change_member(core, m);
+        memset(&more->onset, 0, sizeof(more->onset));
         more->order = m->step == STEP_CLEARING || m->step == STEP_RESTARTING ||
                               m->step == STEP_STOPPING || m->step == STEP_REJOINING ||
                               m->step == STEP_DETACHING
@@ -177,6 +179,7 @@ static void check_form(struct core *core, struct check *check)
     if (check->has_more) {
         static const struct check_more nothing;
         struct check_more *more = core_change_check(core, check);
+        memset(&more->onset, 0, sizeof(more->onset));
         memset(more->text, 0, sizeof(more->text));
         check->has_more = memcmp(more, &nothing, sizeof(nothing)) != 0;
     }
@@ -220,6 +223,7 @@ static void answered_form(struct core *core, int64_t now_ms, struct names *names
 static void node_form(struct node *node, int64_t now_ms, struct names *names)
 {
     node->since_ms = node->maintenance_since_ms = 0;
+    memset(&node->onset, 0, sizeof(node->onset));
     node->told = STATE_OK;
     memset(node->maintenance_author, 0, sizeof(node->maintenance_author));
     node->fence_rule = RULE_NONE;

@@ -2,7 +2,7 @@
 # core is compiled anew with small texts, so that states are small.
 EXPLORER_CPPFLAGS = $(AM_CPPFLAGS) -DNAME_SIZE=8 -DID_SIZE=24 -DTEXT_SIZE=8 -DADDRESS_SIZE=8 \
 	-DSITES_MAX=1 -DINTERFACE_SIZE=8 -DCONTROLLERS_MAX=3 -DBUDGET_MAX=3 -DEFFECTS_MAX=16 -DFAILED_STOPS_MAX=2 \
-	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3
+	-DSTRETCH_MS=10000 -DPAUSES_MAX=1 -DPOSITION_PARTS_MAX=3 -DGAPS_MAX=2
 EXPLORER_CFLAGS = $(AM_CFLAGS) $(XXHASH_CFLAGS) -O2
 
 check_LIBRARIES += libexplorer.a
@@ -56,10 +56,11 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/rules/active_min.c \
 	orchestrator/core/state/snapshot_membership.c orchestrator/core/rules/membership.c \
 	orchestrator/core/state/snapshot_replication.c \
-	orchestrator/core/state/snapshot_restraint.c \
+	orchestrator/core/state/snapshot_restraint.c orchestrator/core/state/snapshot_time.c \
 	orchestrator/core/rules/address_loss.c orchestrator/core/rules/command_limit.c orchestrator/core/rules/move_limits.c \
 	orchestrator/core/past/spread.c orchestrator/core/state/stale.c orchestrator/core/step.c \
 	orchestrator/diagnosis/lockout.c orchestrator/diagnosis/outage.c \
+	orchestrator/core/real_time.c orchestrator/core/verdicts/onset.c \
 	orchestrator/core/verdicts/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
 	orchestrator/core/recovery/isolation.c orchestrator/core/past/move_place.c \

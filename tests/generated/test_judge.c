@@ -183,6 +183,27 @@ static void date_the_last_reading(bool is_wrong)
     write_row("s1", "what n1 wrote after its last reading, 8s ago, may be lost");
 }
 
+static void end_a_drain(int64_t after_ms)
+{
+    open_world(describe(TRAIT(ACTIVE_ONLY), 1));
+    run(DO_START, S1, N1);
+    strike(ON_DRAIN, S1, N2, 60000);
+    status.drained = GEN_BIT(N2);
+    wait_for(after_ms);
+    status.drained = 0;
+    wait_for(1000);
+}
+
+static void end_a_drain_early(bool is_wrong)
+{
+    end_a_drain(is_wrong ? 20000 : 59000);
+}
+
+static void end_a_drain_late(bool is_wrong)
+{
+    end_a_drain(is_wrong ? 100000 : 61000);
+}
+
 static const struct {
     void (*play)(bool is_wrong);
     const char *kind;
@@ -195,7 +216,9 @@ static const struct {
              {leave_it_down, "ACTS-IF-POSSIBLE stays-down"},
              {report_an_outage, "TRUTHFUL hidden-outage"},
              {promote_a_standby, "DATA-FIRST lost-writes"},
-             {date_the_last_reading, "REAL-TIME wrong-age"}};
+             {date_the_last_reading, "REAL-TIME wrong-age"},
+             {end_a_drain_early, "REAL-TIME early-end"},
+             {end_a_drain_late, "REAL-TIME late-end"}};
 
 TEST(a_right_history_passes, .rows = COUNT_OF(cases))
 {

@@ -170,15 +170,30 @@ static const struct {
     {LATE_MS, LATE_MS, RECENT_MS, STATE_CRITICAL, REACH_UP, true},
 };
 
+static void compare_after(int row)
+{
+    r->seen_ms = web()->since_ms - readings[row].moved_ms;
+    r->reading = (struct instant){r->seen_ms, 0};
+    core_member(b.core, 0)->verdict = readings[row].verdict;
+    core_member(b.core, 0)->since_ms = r->seen_ms + readings[row].verdict_ms;
+    core_node(b.core, 0)->reach = readings[row].reach;
+    core_node(b.core, 0)->reach_since_ms = r->seen_ms + readings[row].reach_ms;
+    r->is_answered = true;
+    move_compare_end(b.core, 0, &b.effects);
+}
+
 TEST(a_reading_counts_if_the_first_failure_came_soon_after_it, .rows = COUNT_OF(readings))
 {
     crash();
-    r->seen_ms = web()->since_ms - readings[_i].moved_ms;
-    core_member(b.core, 0)->verdict = readings[_i].verdict;
-    core_member(b.core, 0)->since_ms = r->seen_ms + readings[_i].verdict_ms;
-    core_node(b.core, 0)->reach = readings[_i].reach;
-    core_node(b.core, 0)->reach_since_ms = r->seen_ms + readings[_i].reach_ms;
-    r->is_answered = true;
-    move_compare_end(b.core, 0, &b.effects);
+    b.core->rules = RULES_REAL_TIME - 1;
+    compare_after(_i);
     ck_assert_int_eq(r->is_outdated, readings[_i].is_outdated);
+}
+
+/* In each row the node has been out of reach since the reading, and the service has no address. */
+TEST(without_a_lease_only_the_stop_ends_the_writes, .rows = COUNT_OF(readings))
+{
+    crash();
+    compare_after(_i);
+    ck_assert_int_eq(r->is_outdated, readings[_i].moved_ms == LATE_MS);
 }

@@ -63,6 +63,9 @@
     X(UNSEEN, "unseen", "TRUTHFUL",                                                                \
       "The status shows what the checks get from the controllers, which can differ from what "     \
       "clients get.")                                                                              \
+    X(UNMEASURED_GAP, "unmeasured-gap", "REAL-TIME",                                               \
+      "If a new leader cannot measure how long there was none, as after a reboot, a pause or "     \
+      "maintenance for a given time ends by the wall clocks.")                                     \
     X(OTHER_STANDBY, "other-standby", "PREDICTED",                                                 \
       "The failure analysis cannot know which standby will have the newest data, so a failover "   \
       "may promote another one than predicted.")                                                   \

@@ -9,6 +9,7 @@
 static struct bench b;
 static struct draft draft;
 static uint32_t synchronous;
+static int32_t addresses;
 static uint64_t max_lag = 10;
 
 static inline struct service *web(void)
@@ -77,7 +78,7 @@ static inline void open_cluster(void)
     draft = draft_pair();
     draft.nodes = 3;
     draft.members[0][2] = 3;
-    draft.vips = 0;
+    draft.vips = addresses;
     draft.is_replicated = true;
     draft.adjust = replicate;
     bench_open(&b, &draft);
@@ -94,6 +95,8 @@ static inline void begin(uint32_t copies, const char *n1, const char *n2, const 
     open_cluster();
     confirm(n1, "", "");
     bench_done(&b, ORDER_PROMOTE, "n1");
+    if (addresses > 0)
+        bench_done(&b, ORDER_HOLD, "n1");
     bench_wait(&b, 700000);
     report(n1, n2, n3);
     ck_assert_str_eq(bench_active(&b), "n1");

@@ -13,7 +13,7 @@
  * (journal_row.format). A version without these rules then refuses the file before it votes.
  * A copy of an external engine's log has format 2 at least, so that no earlier version runs Raft on
  * it. */
-enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_EXTERNAL = 2, STORE_FORMAT = 4 };
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_EXTERNAL = 2, STORE_FORMAT = 5 };
 
 /* What to do about damage; ends every message that names some. */
 #define STORE_DAMAGE_ADVICE                                                                       \

@@ -40,6 +40,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/service_state.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -324,6 +325,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL)
             stale_dependents(core, service);
         bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
+        onset_note_service(core, s, state);
         s->verdict = (uint8_t)state;
         if (has_recovered)
             shared_cause_note_recovery(core, s->state_since_ms);

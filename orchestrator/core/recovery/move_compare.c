@@ -30,9 +30,31 @@ void move_compare_reset(struct core *core, int32_t service)
         r->is_confirmed = r->is_answered = false;
 }
 
-/* If the primary was last seen long before it failed, it may have written any amount since. */
-static bool is_outdated(const struct core *core, const struct replication *r,
-                        const struct service *s)
+/* Clients lose a leased address soon after the controllers have lost its holder. Without one, a
+ * primary may go on taking writes although its node and its checks do not answer. */
+static bool may_have_served_unseen(const struct core *core, const struct replication *r,
+                                   const struct service *s)
+{
+    bool is_leased = s->vips != NONE;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        is_leased &= !core_vip(core, i)->is_kept;
+    const struct node *node = core_node_of(core, s->from);
+    return core->rules >= RULES_REAL_TIME && !is_leased &&
+           (node_is_unreachable(node) || node->reach_since_ms > r->seen_ms);
+}
+
+/* The policy itself lets the old primary run for so long, and so accepts what it writes meanwhile.
+ */
+static int64_t accepted_wait_ms(const struct core *core, const struct service *s)
+{
+    int64_t site_ms = core->sites.count > 0 ? service_settings(s)->site_wait_ms : 0;
+    uint32_t fence_ms = core_node_of(core, s->from)->fence_timeout_ms;
+    return site_ms + (fence_ms > 0 ? (int64_t)core->fence_after_ms + fence_ms : 0);
+}
+
+/* Returns the core time up to which the old primary's writes count against the age of a reading. */
+static int64_t find_end_of_writes(const struct core *core, const struct replication *r,
+                                  const struct service *s)
 {
     const struct member *m = core_member(core, s->from);
     const struct node *node = core_node_of(core, s->from);
@@ -41,10 +63,20 @@ static bool is_outdated(const struct core *core, const struct replication *r,
         failed_ms = m->since_ms;
     if (node_is_unreachable(node) && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
+    if (may_have_served_unseen(core, r, s) && failed_ms < s->since_ms - accepted_wait_ms(core, s))
+        failed_ms = s->since_ms - accepted_wait_ms(core, s);
     if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&
         r->away_boot != node->boot)
         failed_ms = r->away_ms; /* It has been a standby since its boot. */
-    return r->seen_ms + r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS < failed_ms;
+    return failed_ms;
+}
+
+/* If the primary was last seen long before it failed, it may have written any amount since. */
+static bool is_outdated(const struct core *core, const struct replication *r,
+                        const struct service *s)
+{
+    return age_may_exceed(replication_reading_age(core, r, find_end_of_writes(core, r, s)),
+                          (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
 }
 
 /* Can standbys still receive writes from the old primary? */
@@ -105,7 +137,7 @@ static void write_unknown_loss(const struct core *core, const struct replication
         !promotion_has_final(core, r))
         text_format(text, LINE_SIZE, "; what %s wrote after its last reading, %s ago, may be lost",
                     core_node_of(core, r->primary - 1)->name,
-                    text_from_age(age, sizeof(age), core->at_ms - r->seen_ms));
+                    age_text(replication_reading_age(core, r, core->at_ms), age));
 }
 
 static void report_choice(const struct core *core, const struct replication *r,

@@ -154,10 +154,24 @@ static bool note_reading(const struct core *core, struct replication *r, const s
     return true;
 }
 
-static void set_seen(struct replication *r, const struct position *p, int64_t read_ms)
+static struct instant reading_of(const struct replication *r)
+{
+    return r->reading.at_ms != 0 ? r->reading : (struct instant){r->seen_ms, 0};
+}
+
+/* The primary had its last known position so long before the present entry. */
+static void date_reading(const struct core *core, struct replication *r, int64_t age_ms)
+{
+    if (core->rules >= RULES_REAL_TIME)
+        r->reading = (struct instant){core->at_ms, age_ms};
+}
+
+static void set_seen(const struct core *core, struct replication *r, const struct position *p,
+                     int64_t read_ms)
 {
     r->seen = *p;
     r->seen_ms = read_ms;
+    date_reading(core, r, core->at_ms - read_ms);
     r->is_outdated = r->is_undated = false;
 }
 
@@ -174,6 +188,15 @@ static bool is_newer_than_it_seems(const struct core *core, const struct replica
            position_missing(written, &r->seen) == 0 && position_missing(&r->seen, written) > 0;
 }
 
+/* An idle primary has no data that would show the order, but its reading can still be younger. */
+static void confirm_seen(const struct core *core, struct replication *r,
+                         const struct position *written, int64_t age_ms)
+{
+    if (position_missing(written, &r->seen) == 0 && position_missing(&r->seen, written) == 0 &&
+        age_may_exceed(replication_reading_age(core, r, core->at_ms), age_ms))
+        date_reading(core, r, age_ms);
+}
+
 /* It only advances: a primary that has lost its data must not lower the bar unnoticed. */
 static void store_seen(const struct core *core, struct replication *r,
                        const struct member_position *report, struct effects *effects)
@@ -187,12 +210,15 @@ static void store_seen(const struct core *core, struct replication *r,
                                          position_missing(&r->floor, &r->seen) == 0));
     if (read_ms < r->seen_ms && is_newer_than_it_seems(core, r, &written))
         read_ms = r->seen_ms;
-    if (read_ms < r->seen_ms)
+    if (read_ms < r->seen_ms) {
+        confirm_seen(core, r, &written, report->written_age_ms);
         return;
+    }
     note_reading(core, r, &written, read_ms, effects);
     if (r->seen.is_known && position_missing(&written, &r->seen) > 0)
         return;
-    set_seen(r, &written, read_ms);
+    set_seen(core, r, &written, read_ms);
+    date_reading(core, r, report->written_age_ms);
     r->is_undated = is_undated;
 }
 
@@ -215,7 +241,7 @@ static void review_undated(const struct core *core, struct replication *r,
                 "%s lacks %s of a position that was read before this leader's election; that is "
                 "taken for one from before its promotion",
                 core_node_of(core, s->active)->name, position_amount(now->unit, missing, amount));
-    set_seen(r, now, read_ms);
+    set_seen(core, r, now, read_ms);
 }
 
 static void forget_errant(const struct core *core, const struct replication *r)
@@ -242,7 +268,7 @@ static void note_loss(const struct core *core, struct replication *r, const stru
                 core_node_of(core, r->primary - 1)->name, amount);
     if (!r->lost.is_known)
         r->lost = r->seen;
-    set_seen(r, now, read_ms);
+    set_seen(core, r, now, read_ms);
     forget_errant(core, r);
 }
 
@@ -402,8 +428,14 @@ void replication_note_promotion(struct core *core, int32_t service)
         r->seen = *position;
     if (is_adopted) /* it may have writes that it has not acknowledged */
         memset(&r->floor, 0, sizeof(r->floor));
+    if (is_silent && core->rules >= RULES_REAL_TIME) { /* Its last reading gets no younger. */
+        r->reading = reading_of(r);
+    } else {
+        date_reading(core, r, 0);
+        r->is_outdated = r->is_unwatched = false;
+    }
     r->seen_ms = r->promoted_ms = core->at_ms;
-    r->is_outdated = r->is_undated = r->has_led = r->is_unwatched = false;
+    r->is_undated = r->has_led = false;
     r->copies = 0;
     r->detaching = DETACHING_UNUSED;
     if (is_adopted && core->rules >= RULES_DATA)
@@ -412,6 +444,12 @@ void replication_note_promotion(struct core *core, int32_t service)
 }
 
 /* ---------------------------------------------------------------- questions */
+
+struct age replication_reading_age(const struct core *core, const struct replication *r,
+                                   int64_t until_ms)
+{
+    return age_of_instant(core, reading_of(r), until_ms);
+}
 
 int32_t replication_count_copies(const struct replication *r)
 {

@@ -33,16 +33,17 @@ struct replication { /* of one service; ordered by service */
         uint32_t rejoin_timeout_ms, detach_timeout_ms; /* 0: there is no such command */
     });
     STRUCT_GROUP(state, {
-        bool is_reported;      /* positions were asked for at least once */
-        int32_t primary;       /* the member that was active last, plus 1; 0: none ever was */
-        struct position seen;  /* its last known position; it may have written more */
-        int64_t seen_ms;       /* when it had that */
-        int64_t away_ms;       /* when its node first became unreachable after a reading */
-        uint64_t away_boot;    /* its boot at that time */
-        bool is_undated;       /* `seen` may be from its previous time as the primary */
-        bool is_outdated;      /* that was long before it failed */
-        struct position floor; /* it was promoted there, or began to wait for more standbys */
-        bool has_led;          /* it was read as the primary since its promotion */
+        bool is_reported;       /* positions were asked for at least once */
+        int32_t primary;        /* the member that was active last, plus 1; 0: none ever was */
+        struct position seen;   /* its last known position; it may have written more */
+        int64_t seen_ms;        /* when it had that, which orders the readings */
+        struct instant reading; /* the same for replication_reading_age; zero: not recorded */
+        int64_t away_ms;        /* when its node first became unreachable after a reading */
+        uint64_t away_boot;     /* its boot at that time */
+        bool is_undated;        /* `seen` may be from its previous time as the primary */
+        bool is_outdated;       /* that was long before it failed */
+        struct position floor;  /* it was promoted there, or began to wait for more standbys */
+        bool has_led;           /* it was read as the primary since its promotion */
         uint8_t copies; /* with has_led: the standbys that it waited for at the last reading */
         struct position lost; /* if known: a primary went back from there; an operator clears it */
         int64_t no_writes_ms; /* since when it is known to take no writes; 0: it takes them */
@@ -79,6 +80,10 @@ struct replica *replication_replica(const struct core *core, const struct replic
 /* The member whose writes count: the active one, or the last that was. NONE: there never was one.
  */
 int32_t replication_primary(const struct core *core, const struct replication *r);
+
+/* How old is the primary's last known position at this core time? */
+struct age replication_reading_age(const struct core *core, const struct replication *r,
+                                   int64_t until_ms);
 
 /* So many standbys are known to have each write that the primary has acknowledged. */
 int32_t replication_count_copies(const struct replication *r);

@@ -357,7 +357,7 @@ void replication_explain(const struct core *core, int32_t service, struct rule_t
         if (i == replication_primary(core, r))
             rule_pass(trace, RULE_NEWEST_DATA, "%s: the primary's position was recorded %s ago",
                       core_node_of(core, i)->name,
-                      text_from_age(age, sizeof(age), core->at_ms - r->seen_ms));
+                      age_text(replication_reading_age(core, r, core->at_ms), age));
         else if (replication_is_behind(core, i, text))
             rule_pass(trace, RULE_NEWEST_DATA, "%s: %s", core_node_of(core, i)->name, text);
         else if (replication_lag(core, i) != POSITION_UNKNOWN)

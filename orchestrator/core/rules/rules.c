@@ -2,7 +2,7 @@
 #include "orchestrator/core/core.h"
 
 #ifndef CORE_RULES_MAX
-#define CORE_RULES_MAX 17
+#define CORE_RULES_MAX 18
 #endif
 #ifndef CORE_RULES_FIRST
 #define CORE_RULES_FIRST 14

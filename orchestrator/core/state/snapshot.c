@@ -451,7 +451,7 @@ static void visit_shape(struct visit *v, struct core_shape *shape)
 {
     uint8_t head[4] = {'E', 'P', 'H', v->version};
     visit_bytes(v, head, sizeof(head));
-    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_HEALTH)
+    if (memcmp(head, "EPH", 3) != 0 || head[3] < VERSION_FIRST || head[3] > VERSION_REAL_TIME)
         v->failed = true;
     v->version = head[3];
     visit_u32(v, &shape->nodes);
@@ -485,6 +485,10 @@ static void visit_core(struct visit *v, struct core *core)
         *v = snapshot_visit_restraint(*v, core);
     if (v->version >= VERSION_HEALTH && core->has_sources)
         *v = snapshot_visit_memberships(*v, core);
+    if (v->version >= VERSION_REAL_TIME)
+        *v = snapshot_visit_time(*v, core);
+    else if (v->mode == VISIT_READ)
+        core->gaps.term = core->term;
 }
 
 /* Counting and writing only read the state, so that const may be cast away for them. */
@@ -495,6 +499,8 @@ static struct core *unconst(const struct core *core)
 
 static uint8_t version_of(const struct core *core)
 {
+    if (core->rules >= RULES_REAL_TIME)
+        return VERSION_REAL_TIME;
     if (core->rules >= RULES_HEALTH)
         return VERSION_HEALTH;
     if (core->rules >= RULES_DATA)

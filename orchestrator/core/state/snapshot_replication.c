@@ -38,6 +38,10 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
     visit_time(v, &r->seen_ms);
     visit_time(v, &r->promoted_ms);
     visit_time(v, &r->retry_ms);
+    if (v->version >= VERSION_REAL_TIME) {
+        visit_time(v, &r->reading.at_ms);
+        visit_time(v, &r->reading.before_ms);
+    }
     if (v->version >= VERSION_HEALTH)
         visit_bool(v, &r->is_undated);
     if (v->version >= VERSION_DATA) {

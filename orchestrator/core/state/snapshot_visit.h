@@ -160,10 +160,12 @@ static inline void visit_budget(struct visit *v, struct budget *budget)
 
 /* The rules that are followed decide the version. */
 enum { VERSION_FIRST = 8, VERSION_SAFE = 9, VERSION_DATA = 10, VERSION_HEALTH = 11 };
+enum { VERSION_REAL_TIME = 12 };
 
 /* The visitor is passed by value, so that the caller can keep it in registers. */
 struct visit snapshot_visit_replications(struct visit v, struct core *core);
 struct visit snapshot_visit_memberships(struct visit v, struct core *core);
 struct visit snapshot_visit_restraint(struct visit v, struct core *core);
+struct visit snapshot_visit_time(struct visit v, struct core *core);
 
 #endif

@@ -21,6 +21,7 @@
 #include "orchestrator/core/verdicts/distribution.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -269,6 +270,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     if (distribution_is_quiet(core, check))
         forget_replaced(core, i);
     check_news_note_verdict(core, i);
+    if (check->verdict != before || check->is_urgent != was_urgent)
+        onset_note_check(core, check, (enum state)before, was_urgent);
     if (check->is_secondary != election_judge_check(core, i)) {
         check->is_secondary = !check->is_secondary;
         check->since_ms = core->at_ms;
@@ -332,6 +335,7 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
         }
         core->critical_nodes -= node->verdict == STATE_CRITICAL;
         core->critical_nodes += tally.state == STATE_CRITICAL;
+        onset_note_node(core, node, tally.state);
         node->verdict = (uint8_t)tally.state;
         node->since_ms = core->at_ms;
         stale_node(core, i);
@@ -448,6 +452,7 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
     if (state != member->verdict) {
         int64_t fall_ms = common_cause_fall_ms(core, i);
         enum state before = (enum state)member->verdict;
+        onset_note_member(core, member, state);
         member->verdict = (uint8_t)state;
         member->since_ms = core->at_ms;
         common_cause_changed(core, i, fall_ms);

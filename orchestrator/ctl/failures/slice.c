@@ -387,6 +387,7 @@ static void copy_cluster(const struct slice *slice)
     core->term = whole->term;
     core->at_ms = whole->at_ms;
     core->wall_ms = whole->wall_ms;
+    core->gaps = whole->gaps;
     core->adopted_ms = whole->adopted_ms;
     core->rules = whole->rules;
     core->is_controller_list_known = whole->is_controller_list_known;

@@ -46,7 +46,8 @@ static void add_node(struct slice_key *key, const struct node *from)
     memcpy(&node, from, sizeof(node));
     CLEAR(node.name), CLEAR(node.address), CLEAR(node.port), CLEAR(node.boot);
     CLEAR(node.reach_text), CLEAR(node.fence_text), CLEAR(node.lost_checks);
-    CLEAR(node.outage), CLEAR(node.maintenance_author), CLEAR(node.maintenance_reason);
+    CLEAR(node.outage), CLEAR(node.onset), CLEAR(node.maintenance_author),
+        CLEAR(node.maintenance_reason);
     flatten_text(node.frozen);
     node.since_ms = node.answered_ms = node.asked_ms = node.maintenance_since_ms = 0;
     node.fallen_ms = node.failed_ms = node.excused_until_ms = 0;
@@ -71,6 +72,7 @@ static void add_service(struct slice_key *key, const struct core *core, const st
                            : 0;
     s.has_more = false;
     ledger_forget_move(&s);
+    CLEAR(more.onset);
     drop_expired(core, &more.moves, settings->moves_window_ms);
     drop_expired(core, &more.site.moves, settings->moves_window_ms);
     drop_expired(core, &more.lapses, STRETCH_MS);
@@ -98,6 +100,7 @@ static void add_member(struct slice_key *key, const struct core *core, const str
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         m.priority += core_member(core, i)->priority < from->priority;
     more.order = 0;
+    CLEAR(more.onset);
     drop_expired(core, &more.restarts, service_settings(s)->restart_window_ms);
     drop_expired(core, &more.falls, service_settings(s)->flaps_window_ms);
     more.avoid_until_ms = unless_older(core, more.avoid_until_ms, AVOID_UNREADY_MS);

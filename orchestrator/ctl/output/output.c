@@ -121,11 +121,15 @@ const char *out_clock(const json_t *moment, char dst[32])
 
 const char *out_clock_of(int64_t wall_ms, char dst[32])
 {
-    time_t at = (time_t)(wall_ms / 1000);
-    struct tm tm;
+    time_t at = (time_t)(wall_ms / 1000), now = (time_t)(now_wall_ms() / 1000);
+    struct tm tm, today;
     text_copy(dst, 32, "-");
-    if (wall_ms > 0 && localtime_r(&at, &tm) != NULL)
+    if (wall_ms <= 0 || localtime_r(&at, &tm) == NULL)
+        return dst;
+    if (localtime_r(&now, &today) != NULL && today.tm_year == tm.tm_year)
         strftime(dst, 32, "%m-%d %H:%M:%S", &tm);
+    else
+        strftime(dst, 32, "%Y-%m-%d %H:%M:%S", &tm);
     return dst;
 }
 

@@ -92,3 +92,10 @@ void parking_restore(struct machine *machine)
     }
     all->n_nodes = kept;
 }
+
+void parking_skip(struct machine *machine, int64_t skipped_ms)
+{
+    const Ephor__ParkedNodes *all = machine->sources.parked;
+    for (size_t i = 0; all != NULL && i < all->n_nodes; i++)
+        real_time_bring_closer(&all->nodes[i]->until_ms, skipped_ms);
+}

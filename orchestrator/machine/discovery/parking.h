@@ -11,4 +11,7 @@ void parking_store(struct machine *machine, const struct core *next);
 /* Call this after nodes were discovered. */
 void parking_restore(struct machine *machine);
 
+/* So much real time has passed while core time stood still. */
+void parking_skip(struct machine *machine, int64_t skipped_ms);
+
 #endif

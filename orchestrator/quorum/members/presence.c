@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/members/presence.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/machine/gap_facts.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/peers/passive.h"
@@ -108,6 +109,13 @@ static bool has_resolver_news(const struct quorum *q, const struct controller_st
             strcmp(c->unresolved, q->presence.unresolved) != 0);
 }
 
+/* A presence that may end the earlier rules has to list the gap before this term, too. */
+static bool lacks_gap(const struct quorum *q)
+{
+    const struct core *core = q->machine.core;
+    return gap_facts_need_list(core, core_rules_max) && core->gaps.term < q->leader_term;
+}
+
 static void report_own(struct quorum *q)
 {
     const struct controller_state *c = &q->machine.core->controllers[q->seat - 1];
@@ -118,7 +126,7 @@ static void report_own(struct quorum *q)
                    (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms) &&
                    (q->machine.core->rules < RULES_STOP_LEASE ||
                     (c->is_stopping == q->stop.has_begun && c->stop_lease_ms == q->stop.lease_ms));
-    if (!c->is_member || is_told || q->presence.is_own_proposed || q->leader == 0)
+    if (!c->is_member || is_told || q->presence.is_own_proposed || q->leader == 0 || lacks_gap(q))
         return;
     Ephor__ResolverState resolver = EPHOR__RESOLVER_STATE__INIT;
     resolver.state = q->presence.resolver;
@@ -136,6 +144,8 @@ static void report_own(struct quorum *q)
     presence.text = (char *)(uintptr_t)(file != 0 && file != q->machine.core->policy_file
                                             ? "its file differs from the active policy"
                                             : "");
+    struct gap_messages gaps;
+    gap_facts_add_list(q->machine.core, &presence, &gaps);
     Ephor__Fact *fact = FACT_OF(PRESENCE, presence, &presence);
     proposals_add_state(q, PROPOSAL_FORWARDED, fact, &q->presence.is_own_proposed);
 }

@@ -75,7 +75,8 @@ static void propose_parting(struct quorum *q, Ephor__Parting *parting)
     change.body_case = EPHOR__HISTORY_CHANGE__BODY_PARTING;
     change.parting = parting;
     Ephor__Fact *fact = FACT_OF(HISTORY_CHANGE, history_change, &change);
-    fact->at_ms = quorum_at_ms(q);
+    Ephor__Gap gap;
+    proposals_stamp(q, fact, &gap);
     fact->wall_ms = now_wall_ms();
     ProtobufCBinaryData bytes = message_to_bytes(fact);
     q->pair.partings_pending++;

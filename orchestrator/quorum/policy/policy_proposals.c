@@ -83,6 +83,8 @@ static void add_proposal(struct quorum *q, const Ephor__PolicyAdopted *adopted,
     text_format(author, sizeof(author), "%s on %s", adopted->author, q->controller_name);
     proposed.author = author;
     proposed.patch = patch;
+    if (q->machine.core == NULL && core_rules_max >= RULES_NAMED)
+        proposed.rules = core_rules_max;
     if (patch != NULL)
         proposed.policy = (ProtobufCBinaryData){.data = NULL};
     q->offers.is_under_way = true;

@@ -219,7 +219,7 @@ static void write_member(struct jsonw *w, const struct view *view, int32_t i)
         jsonw_int(w, "lag", (int64_t)replication_lag(view->core, i));
     view_diagnose_member(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
-    api_write_time(w, "since", view_state_since(view, state, (enum state)m->verdict, m->since_ms));
+    api_write_time(w, "since", view_member_since(view, i));
     jsonw_array(w, "checks");
     for (int32_t c = view->member_check[i]; c != NONE; c = view->next_check[c])
         jsonw_text(w, NULL, core_check_id(view->core, core_check(view->core, c)));
@@ -337,8 +337,7 @@ static void write_check(struct jsonw *w, const struct view *view, int32_t i)
         jsonw_int(w, "failing_percent", core_check_more(view->core, check)->failing_percent);
     api_write_time(w, "not_asked_until",
                    has_result && view_rests(view, &r) ? r.asked_from_wall_ms : 0);
-    api_write_time(w, "since",
-                   view_state_since(view, state, (enum state)check->verdict, check->since_ms));
+    api_write_time(w, "since", view_check_since(view, i));
     view_diagnose_check(view, i, &diagnosis);
     api_write_diagnosis(w, &diagnosis);
     notifications_write(w, view, core_check_id(view->core, check));

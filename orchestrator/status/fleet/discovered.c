@@ -12,7 +12,7 @@ enum { REREAD_MS = 3000 }; /* A message about discovered nodes waits at least so
 
 int64_t discovered_now_ms(const struct view *view)
 {
-    return view->core->at_ms + view->now_wall_ms - view->core->wall_ms;
+    return real_time_now(view->core, view->now_wall_ms);
 }
 
 /* Without a leader no node is removed, so its failure has to stay visible. */

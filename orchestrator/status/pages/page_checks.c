@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/status/pages/chart_scale.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
@@ -247,7 +248,8 @@ static void check_facts(struct page *p, int32_t i, const struct observed *result
 {
     const struct check *check = core_check(p->view->core, i);
     page_facts(p, "check");
-    put_time(page_fact(p, "since", "Since"), view_wall_ms(p->view, check->since_ms));
+    put_time(page_fact(p, "since", "Since"),
+             view_wall_ms(p->view, onset_of_check(p->view->core, check)));
     fact_cause(p, i);
     fact_placement(p, i, result);
     if (result != NULL) {

@@ -2,6 +2,7 @@
 #include "orchestrator/status/pages/page_list.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/status/view/search.h"
 
 #include <stdlib.h>
@@ -70,7 +71,8 @@ static bool has_service(const struct view *view, int32_t node, const char *servi
 static bool take_service(const struct page *p, int32_t i, struct listed *item)
 {
     const struct service *s = core_service(p->view->core, i);
-    *item = (struct listed){i, view_service_state(p->view, i), s->state_since_ms, service_name(s)};
+    *item = (struct listed){i, view_service_state(p->view, i), onset_of_service(p->view->core, s),
+                            service_name(s)};
     return list_fits(p->request->service, service_name(s)) &&
            has_member_on(p->view, s, p->request->node);
 }
@@ -78,7 +80,7 @@ static bool take_service(const struct page *p, int32_t i, struct listed *item)
 static bool take_node(const struct page *p, int32_t i, struct listed *item)
 {
     const struct node *node = core_node(p->view->core, i);
-    *item = (struct listed){i, view_node_state(p->view, i), node->since_ms, node->name};
+    *item = (struct listed){i, view_node_state(p->view, i), onset_of_node(node), node->name};
     return list_fits(p->request->node, node->name) && has_service(p->view, i, p->request->service);
 }
 
@@ -87,7 +89,7 @@ static bool take_check(const struct page *p, int32_t i, struct listed *item)
     const struct core *core = p->view->core;
     const struct check *check = core_check(core, i);
     int32_t service = NONE, node = NONE;
-    *item = (struct listed){i, view_check_state(p->view, i), check->since_ms,
+    *item = (struct listed){i, view_check_state(p->view, i), onset_of_check(p->view->core, check),
                             core_check_id(core, check)};
     if (core_is_elsewhere(core, i))
         item->state = STATE_OK;

@@ -4,6 +4,7 @@
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/pages/page_charts.h"
 #include "orchestrator/status/pages/page_graph.h"
@@ -147,7 +148,7 @@ static void member_row(struct page *p, int32_t i, bool is_by_service)
         put_dim(p, "standby");
     put_number(page_cell(p), m->priority);
     member_now(page_cell(p), i);
-    put_time(page_cell(p), view_wall_ms(p->view, m->since_ms));
+    put_time(page_cell(p), view_wall_ms(p->view, onset_of_member(p->view->core, m)));
 }
 
 static void service_members(struct page *p, int32_t service)
@@ -293,7 +294,7 @@ static void node_facts(struct page *p, int32_t i)
     if (channel == NULL || channel->holding_count == 0)
         put_dim(p, "no address");
     fact_lease_program(p, channel);
-    put_time(page_fact(p, "since", "Since"), view_wall_ms(p->view, node->since_ms));
+    put_time(page_fact(p, "since", "Since"), view_wall_ms(p->view, onset_of_node(node)));
     put_maintenance(page_fact(p, "maintenance", "Maintenance"), i);
     if (!node->in_maintenance)
         put_dim(p, "no");

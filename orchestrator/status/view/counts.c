@@ -46,12 +46,6 @@ static struct move_count *move_of(struct counts *counts, const struct core *core
     return move;
 }
 
-/* 0: it never moved */
-static int64_t wall_of(const struct core *core, int64_t moved_ms)
-{
-    return moved_ms <= 0 ? 0 : core->wall_ms - (core->at_ms - moved_ms);
-}
-
 /* The services have other numbers, and some are gone. */
 static void renumber(struct counts *counts, const struct core *core)
 {
@@ -93,7 +87,7 @@ void counts_adopt(struct counts *counts, const struct core *core)
         move->from = goal.origin;
         counts->open_moves += is_open;
         if (move->ended_wall_ms == 0 && !is_open)
-            move->ended_wall_ms = wall_of(core, core_service_more(core, s)->moved_ms);
+            move->ended_wall_ms = real_time_date(core, core_service_more(core, s)->moved_ms);
     }
 }
 
@@ -131,7 +125,7 @@ static void end_move(struct counts *counts, struct move_count *move, const struc
     move->ended_wall_ms = core->wall_ms;
     if (!is_new)
         return;
-    count_duration(counts, core->at_ms - move->began_ms);
+    count_duration(counts, age_of_entry(core, move->began_ms).ms);
     if (s->active != NONE && s->active != move->from)
         move->ok++;
     else

@@ -16,6 +16,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -82,7 +83,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
         .check = check,
         .note = NONE,
         .has_head_start = is_down && named != NULL && view_cannot_connect(view, check),
-        .down_ms = is_down ? core_service(view->core, about.service)->state_since_ms : NEVER_MS,
+        .down_ms = is_down ? onset_of_service(view->core, core_service(view->core, about.service))
+                           : NEVER_MS,
         .is_of_check =
             named != NULL && (!check_has_power(named) || !view_cannot_connect(view, check)),
         .cause = NONE};
@@ -196,9 +198,10 @@ int64_t finding_since_ms(const struct view *view, const struct finding *f)
         return object_since_ms(core, &f->about);
     if (f->check != NONE && core_check_more(core, core_check(core, f->check))->partial.is_raised)
         return core_check_more(core, core_check(core, f->check))->partial.since_ms;
-    int64_t check_ms = f->check == NONE ? NEVER_MS : core_check(core, f->check)->since_ms;
+    int64_t check_ms =
+        f->check == NONE ? NEVER_MS : onset_of_check(core, core_check(core, f->check));
     if (f->kind == FINDING_NODE && view_is_down(core, f->about.node)) {
-        /* The verdict of a check gets a new date when all controllers restart. */
+
         int64_t down_ms = core_node(core, f->about.node)->outage.down_ms;
         return down_ms < check_ms ? down_ms : check_ms;
     }

@@ -33,7 +33,7 @@ bool lease_wait_describe(const struct view *view, int32_t service, char text[LIN
             last = core_vip(core, i);
     if (last == NULL || s->is_observed || view->loss.is_lost)
         return false;
-    int64_t left_ms = end_of(core, last) - (core->at_ms + view->now_wall_ms - core->wall_ms);
+    int64_t left_ms = end_of(core, last) - real_time_now(core, view->now_wall_ms);
     const char *name = core_node(core, last->holder)->name;
     text_format_words(
         text, LINE_SIZE,

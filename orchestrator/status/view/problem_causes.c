@@ -406,7 +406,7 @@ void findings_link_causes(struct view *view)
     if (view->core != NULL && found > 0) {
         const struct core_shape *shape = &view->core->shape;
         size_t count = 3 * (size_t)shape->nodes + 2 * (size_t)shape->services + shape->members + 1;
-        l.now_ms = view->core->at_ms + view->now_wall_ms - view->core->wall_ms;
+        l.now_ms = real_time_now(view->core, view->now_wall_ms);
         l.node = malloc(count * sizeof(int32_t));
         view->has_failed |= l.node == NULL;
         if (l.node != NULL) {

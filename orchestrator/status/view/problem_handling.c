@@ -3,6 +3,7 @@
  * another check or item that begins to fail later. */
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/tolerance.h"
 #include "orchestrator/status/view/findings.h"
@@ -17,8 +18,7 @@ bool finding_can_be_acknowledged(const struct view *view, const struct finding *
 
 enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
 
-/* What receivers had been notified of when it was acknowledged. These times are in the log, whereas
- * core time stands still without a leader, so that its moments appear later than they were. */
+/* What receivers had been notified of when it was acknowledged. */
 static enum known known_at(const struct view *view, const char *key, const struct silence *ack)
 {
     int64_t wall_ms = ack->since_wall_ms;
@@ -58,9 +58,19 @@ static int64_t state_since_ms(const struct view *view, const struct finding *f)
 {
     const struct check *check = f->check == NONE ? NULL : core_check(view->core, f->check);
     int64_t since_ms = finding_since_ms(view, f);
-    bool has_grown = check != NULL && check->is_urgent && check->since_ms > since_ms &&
+    bool has_grown = check != NULL && check->is_urgent &&
+                     onset_of_check(view->core, check) > since_ms &&
                      core_check_more(view->core, check)->failing_percent > 0;
-    return has_grown ? check->since_ms : since_ms;
+    return has_grown ? onset_of_check(view->core, check) : since_ms;
+}
+
+/* Core time orders the two whatever the clocks have shown, but earlier rules stored only a date. */
+static bool has_begun_since(const struct view *view, const struct finding *f,
+                            const struct silence *ack)
+{
+    int64_t since_ms = state_since_ms(view, f);
+    return ack->since_at_ms != 0 ? since_ms > ack->since_at_ms
+                                 : view_wall_ms(view, since_ms) > ack->since_wall_ms;
 }
 
 /* is_inherited: it is the acknowledgement of a cause. For has_minor, see check_news_ms. */
@@ -79,7 +89,7 @@ static bool is_new_since(const struct view *view, const struct finding *f,
         return f->state == STATE_CRITICAL && view_was_minor_at(view, key, ack);
     if (f->check != NONE && check_news_ms(view->core, f->check, has_minor) > ack->since_at_ms)
         return true;
-    if (view_wall_ms(view, state_since_ms(view, f)) <= ack->since_wall_ms)
+    if (!has_begun_since(view, f, ack))
         return false;
     if (was_outage_for(view, f, ack))
         return view_was_minor_at(view, key, ack) || view_was_minor_at(view, ack->object, ack);
@@ -233,8 +243,7 @@ static void judge_consequences(struct view *view)
     for (struct finding *f = view->findings; f < view->findings + view->problem_total; f++) {
         const struct finding *root = &view->findings[f->root];
         if (f->quiet == QUIET_ACKNOWLEDGED && f->silence == root->silence &&
-            root->is_new_since_ack && !root->is_news_minor &&
-            view_wall_ms(view, state_since_ms(view, f)) > f->silence->since_wall_ms)
+            root->is_new_since_ack && !root->is_news_minor && has_begun_since(view, f, f->silence))
             f->is_new_since_ack = true;
     }
 }

@@ -6,7 +6,7 @@ struct roll_view roll_progress_view(const struct feed *feed, int64_t now_wall_ms
 {
     const struct machine *m = &feed->machine;
     return roll_view_of(&m->rolling, m->core, m->policy, m->term,
-                        m->core->at_ms + now_wall_ms - m->core->wall_ms, now_wall_ms);
+                        real_time_now(m->core, now_wall_ms), now_wall_ms);
 }
 
 const char *roll_progress_wait(const struct roll_view *view, char text[LINE_SIZE])

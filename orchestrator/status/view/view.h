@@ -64,8 +64,7 @@ int view_init_large(struct view *view, const struct feed *feed, int64_t now_wall
                     uint32_t problems_max);
 void view_close(struct view *view);
 
-/* Converts core time to the wall clock, or returns 0 if that is unknown. Core time stands still
- * without a leader, so moments before such a pause appear later than they were. */
+/* Returns the date of a core time, or 0 if that is unknown. */
 int64_t view_wall_ms(const struct view *view, int64_t at_ms);
 
 /* These describe the storage of this controller: its disk, and its disk or engine. */
@@ -107,7 +106,11 @@ void view_diagnose_service(const struct view *view, int32_t service, struct diag
 
 /* These return what the core says or, while no controller leads, what leaderless.h concludes. */
 enum state view_service_state(const struct view *view, int32_t service);
-int64_t view_service_since(const struct view *view, int32_t service); /* It is wall time. */
+
+/* These return the date from which an object has been in the state that is shown. */
+int64_t view_service_since(const struct view *view, int32_t service);
+int64_t view_member_since(const struct view *view, int32_t member);
+int64_t view_check_since(const struct view *view, int32_t check);
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip);
 bool view_vip_is_in_place(const struct view *view, const struct vip *vip); /* held, or unused */
 const char *view_vip_help(const struct view *view, int32_t vip, char text[LINE_SIZE]);

@@ -11,9 +11,7 @@ enum { DAY_S = 86400 };
 
 int64_t view_wall_ms(const struct view *view, int64_t at_ms)
 {
-    if (view->core == NULL || at_ms <= 0 || view->core->wall_ms <= 0)
-        return 0;
-    return view->core->wall_ms - (view->core->at_ms - at_ms);
+    return view->core == NULL ? 0 : real_time_date(view->core, at_ms);
 }
 
 bool view_rests(const struct view *view, const struct observed *result)
@@ -46,7 +44,7 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
 {
     const struct service *s = core_service(view->core, service);
     char window[32], quiet[32];
-    int64_t at_ms = view->core->at_ms + view->now_wall_ms - view->core->wall_ms;
+    int64_t at_ms = real_time_now(view->core, view->now_wall_ms);
     uint32_t count = verdict_flaps(view->core, s, at_ms);
     if (count == 0)
         return false;

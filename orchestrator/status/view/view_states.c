@@ -5,6 +5,7 @@
 #include "orchestrator/core/rules/rule_trace.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/status/fleet/coverage.h"
 #include "orchestrator/status/view/leaderless.h"
 #include "orchestrator/status/view/view.h"
@@ -20,11 +21,25 @@ enum state view_service_state(const struct view *view, int32_t service)
                               : health_state(health_of_service(view->core, service), verdict);
 }
 
+int64_t view_member_since(const struct view *view, int32_t member)
+{
+    const struct member *m = core_member(view->core, member);
+    return view_state_since(view, view_member_state(view, member), (enum state)m->verdict,
+                            onset_of_member(view->core, m));
+}
+
+int64_t view_check_since(const struct view *view, int32_t i)
+{
+    const struct check *check = core_check(view->core, i);
+    return view_state_since(view, view_check_state(view, i), (enum state)check->verdict,
+                            onset_of_check(view->core, check));
+}
+
 int64_t view_service_since(const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
     return view_state_since(view, view_service_state(view, service), (enum state)s->verdict,
-                            s->state_since_ms);
+                            onset_of_service(view->core, s));
 }
 
 static bool has_expired(const struct view *view, const struct vip *vip)

@@ -23,17 +23,33 @@ static int64_t core_ms(const struct core_cluster *c)
     return FIRST_CORE_MS + c->w->now_ms - c->lost_ms;
 }
 
+static int64_t wall_ms(const struct core_cluster *c)
+{
+    return first_wall_ms + c->w->now_ms + gen_clock_error_ms(c->w, 0);
+}
+
 void core_cluster_take(struct core_cluster *c, Ephor__Fact *fact)
 {
     static struct effects effects;
     uint64_t index = c->machine.index + 1;
     fact->at_ms = core_ms(c);
-    fact->wall_ms = first_wall_ms + c->w->now_ms;
+    fact->wall_ms = wall_ms(c);
     machine_take(&c->machine, index, c->term, fact, &effects, NULL);
     for (uint32_t i = 0; i < effects.count; i++)
         gen_judge_note_row(c->judge, 0, index, effects_line(&effects, i)->object,
                            effects_line(&effects, i)->text);
     c->has_rechecks |= effects.has_rechecks;
+}
+
+/* Every second start follows a reboot, after which only the wall clock tells the time. */
+static Ephor__Gap measure_gap(const struct core_cluster *c)
+{
+    Ephor__Gap gap = EPHOR__GAP__INIT;
+    const struct core *core = c->machine.core;
+    int64_t guess_ms = wall_ms(c) - core->wall_ms - (core_ms(c) - core->at_ms);
+    gap.is_bound = c->term == 1 || (c->w->seed + c->term) % 2 == 0;
+    gap.length_ms = gap.is_bound ? c->w->now_ms - c->down_ms : guess_ms > 0 ? guess_ms : 0;
+    return gap;
 }
 
 static void start_controller(struct core_cluster *c)
@@ -45,6 +61,8 @@ static void start_controller(struct core_cluster *c)
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     c->is_up = true;
     c->lost_ms += c->w->now_ms - c->down_ms;
+    Ephor__Gap gap = measure_gap(c);
+    fact.gap = &gap;
     leader.controller = seat.seat = presence.controller = 1;
     leader.name = seat.name = TEXT("c1");
     seat.looks = seat.votes = presence.there = true;
@@ -156,6 +174,7 @@ void gen_cluster_offer(const ProtobufCBinaryData *policy, int number)
     char digest[] = {'d', (char)('1' + number), '\0'};
     adopted.policy = *policy;
     adopted.digest = digest;
+    adopted.rules = core_rules_max;
     adopted.author = TEXT("ann");
     fact.body_case = EPHOR__FACT__BODY_POLICY;
     fact.policy = &adopted;

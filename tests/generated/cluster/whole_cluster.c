@@ -74,6 +74,7 @@ static void follow_controller(const struct gen_world *w, int32_t controller)
         w->now.controllers[controller] |
         (w->now.machines[gen_machine_of(&w->in, controller)] & GEN_EVENT_BIT(ON_POWER));
     bool is_off = c->server->state == SIM_CRASHED && !c->is_restarting;
+    c->set_ms = gen_clock_error_ms(w, controller);
     if (is_off && gen_has(w->now.running, controller)) {
         c->stop_down_us = 0;
         sim_server_start(cluster.sim, c->server);

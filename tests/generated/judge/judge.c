@@ -236,6 +236,7 @@ static void review_machines(struct gen_judge *j)
 {
     const struct gen_world *w = j->w;
     j->actors = find_actors(w);
+    j->has_restarts |= w->now.running != GEN_BIT(w->in.controllers) - 1;
     for (int32_t n = 0; n < w->in.nodes; n++) {
         struct gen_node_record *node = &j->nodes[n];
         if (node->boots != w->boots[n]) {
@@ -342,8 +343,10 @@ void gen_judge_note_event(struct gen_judge *j, const struct gen_fault *event)
         j->records[s].request_ms = j->w->now_ms;
     if (j->disturbances == 0)
         j->first_disturbance = is_calm && j->w->fault_count == 0 ? event->kind : ON_KINDS;
-    if (event->kind == ON_DRAIN)
+    if (event->kind == ON_DRAIN) {
         j->nodes[event->node].drained_until_ms = event->until_ms == GEN_NEVER ? 0 : event->until_ms;
+        j->nodes[event->node].was_drained = false;
+    }
     j->was_paused_at_rest =
         event->kind == ON_PAUSE ? is_calm : j->was_paused_at_rest && target != AT_SERVICE;
     j->is_at_rest = false;

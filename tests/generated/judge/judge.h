@@ -46,6 +46,7 @@
     X(FALSE_OUTAGE, "TRUTHFUL", "false-outage")             \
     X(MISPREDICTED, "PREDICTED", "mispredicted")            \
     X(WRONG_AGE, "REAL-TIME", "wrong-age")                  \
+    X(EARLY_END, "REAL-TIME", "early-end")                  \
     X(LATE_END, "REAL-TIME", "late-end")
 /* clang-format on */
 
@@ -113,6 +114,7 @@ struct gen_record { /* of one service */
         int64_t at_ms, end;
         int32_t branch;
     } readings[GEN_NODES][GEN_MACHINES]; /* the newest of each primary that could be known there */
+    int64_t promoted_ms;
     /* reports.c */
     int64_t misreported_ms, unseen_ms;
     bool is_unseen; /* The status is wrong, and that is excused. */
@@ -130,12 +132,14 @@ struct gen_judge {
     struct gen_record records[GEN_SERVICES];
     struct gen_status status;
     int64_t leader_ms; /* The status has had a leader since then. */
+    bool has_restarts; /* A controller has been off. */
     uint32_t actors;   /* These controllers can act together. */
     struct gen_node_record {
         uint32_t boots;
         int64_t booted_ms, reached_ms, unattended_since_ms; /* It has been so since then. */
         int64_t frozen_ms, unattended_ms, unpromised_ms, cut_off_ms; /* See gen_note_until. */
         int64_t drained_until_ms; /* The operator has asked for that; 0: There is no such end. */
+        bool was_drained;         /* The status has shown that drain. */
         bool is_fenced;
     } nodes[GEN_NODES];
     int32_t fences;

@@ -81,11 +81,21 @@ static void check_status(struct gen_judge *j, int32_t s)
 
 static void check_drain(struct gen_judge *j, int32_t n)
 {
-    int64_t until_ms = j->nodes[n].drained_until_ms;
-    if (until_ms != 0 && gen_has(j->status.drained, n) && !gen_is_recent(j, until_ms, ENDED_MS) &&
-        !gen_is_recent(j, j->leader_ms, ENDED_MS))
-        gen_blame(j, BREACH_LATE_END, 0, "", "the drain of n%d goes on %lld s after its end", n + 1,
-                  (long long)(j->w->now_ms - until_ms) / 1000);
+    struct gen_node_record *r = &j->nodes[n];
+    int64_t left_ms = r->drained_until_ms - j->w->now_ms;
+    bool is_drained = gen_has(j->status.drained, n);
+    if (r->drained_until_ms == 0 || !j->status.has_leader)
+        return;
+    r->was_drained |= is_drained;
+    bool is_early =
+        r->was_drained && !is_drained && left_ms > ENDED_MS && !gen_is_discovered(&j->w->in, n);
+    bool is_late = is_drained && -left_ms >= ENDED_MS && !gen_is_recent(j, j->leader_ms, ENDED_MS);
+    if ((is_early || is_late) &&
+        !gen_excuse(j, EXCEPTION_UNMEASURED_GAP,
+                    j->has_restarts && gen_uses(&j->w->in, FEATURE_WRONG_CLOCKS)))
+        gen_blame(j, is_early ? BREACH_EARLY_END : BREACH_LATE_END, 0, "",
+                  "the drain of n%d %s %lld s %s its end", n + 1, is_early ? "is over" : "goes on",
+                  (long long)(is_early ? left_ms : -left_ms) / 1000, is_early ? "before" : "after");
 }
 
 /* ---------------------------------------------------------------- forecasts */

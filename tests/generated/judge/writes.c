@@ -82,6 +82,7 @@ void gen_writes_check_command(struct gen_judge *j, const struct gen_command *c)
     int64_t lost = gen_data_missing(w, c->service, c->node);
     const char *flaw = find_flaw(j, c->service, c->node, lost);
     r->demoted_node = GEN_NONE;
+    r->promoted_ms = w->now_ms;
     if (lost > 0 && !gen_excuse(j, EXCEPTION_ASYNCHRONOUS, flaw == NULL))
         gen_blame(j, BREACH_LOST_WRITES, c->service, flaw,
                   "s%d is promoted on n%d without %lld acknowledged writes (%s)", c->service + 1,
@@ -94,13 +95,14 @@ void gen_writes_check_row(struct gen_judge *j, int32_t controller, int32_t s, co
     static const char words[] = " wrote after its last reading, ";
     const char *found = strstr(text, words);
     char *unit;
-    if (found == NULL)
+    if (found == NULL || strstr(found, "an unknown time") != NULL)
         return;
     int64_t count = strtol(found + strlen(words), &unit, 10);
     int64_t most_ms = (count + 1) * (*unit == 's' ? 1000 : 60000);
     int32_t primary = found[-1] - '1';
     int64_t read_ms = j->records[s].readings[primary][gen_machine_of(&j->w->in, controller)].at_ms;
-    int64_t age_ms = j->w->now_ms - read_ms;
+    int64_t promoted_ms = j->records[s].promoted_ms; /* It was read as a standby just before. */
+    int64_t age_ms = j->w->now_ms - (read_ms > promoted_ms ? read_ms : promoted_ms);
     if (read_ms != 0 && age_ms > most_ms + UNLOGGED_MS)
         gen_blame(j, BREACH_WRONG_AGE, s, "",
                   "the journal dates the last reading of s%d %lld%c back, not %llds", s + 1,

@@ -161,7 +161,7 @@ void gen_plan_draw_installation(struct gen_plan *plan, uint64_t seed, bool has_o
         PRE(tries++ < INSTALLATIONS_MAX); /* Otherwise the parser refuses what all of them have. */
         draw_swarm(swarm);
         *in = (struct gen_installation){.features = 0};
-        for (int32_t f = 0; f < FEATURE_NONE; f++)
+        for (int32_t f = 0; f < FEATURE_WRONG_CLOCKS; f++)
             in->features |= happens(swarm, gen_features[f].percent) ? GEN_BIT(f) : 0;
         in->controllers = ONE_OF(swarm, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 5);
         in->nodes = ONE_OF(swarm, 2, 2, 2, 3, 3, 3, 4, 5);
@@ -179,6 +179,8 @@ void gen_plan_draw_installation(struct gen_plan *plan, uint64_t seed, bool has_o
         for (int32_t s = 0; s < count; s++)
             draw_service(swarm, in, s);
     } while (!make_acceptable(swarm, plan));
+    if (happens(swarm, gen_features[FEATURE_WRONG_CLOCKS].percent)) /* No setting depends on it. */
+        in->features |= GEN_BIT(FEATURE_WRONG_CLOCKS);
 }
 
 /* ---------------------------------------------------------------- the events */

@@ -39,7 +39,8 @@ enum {
     X(PING, "ping", 30, NONE)                 /* Nodes have a check of their own. */              \
     X(SHELL, "shell", 25, NONE)               /* Nodes lack ephor-node. */                        \
     X(SLOW_ANSWERS, "slow-answers", 30, NONE)                                                     \
-    X(EARLY, "early", 8, NONE)                /* The events begin before everything runs. */
+    X(EARLY, "early", 8, NONE)                /* The events begin before everything runs. */ \
+    X(WRONG_CLOCKS, "wrong-clocks", 25, NONE) /* Wall clocks differ, and are set now and then. */
 
 #define GEN_TRAIT_LIST(X)                                                                         \
     X(ACTIVE_ONLY, "active-only", 45, NONE)                                                       \

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "tests/raft/sim_random.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -313,9 +314,21 @@ static void open_service(struct gen_world *w, int32_t s, uint64_t seed)
         gen_data_open(w, s, first);
 }
 
+/* A clock is right half of the time, and otherwise up to an hour off. Each is set at its own times.
+ */
+int64_t gen_clock_error_ms(const struct gen_world *w, int32_t controller)
+{
+    enum { PERIOD_MS = 70000, ERROR_MAX_MS = 3600000 };
+    uint64_t clock = sim_mix(w->seed * GEN_CONTROLLERS + (uint64_t)controller);
+    uint64_t drawn = sim_mix(clock + ((uint64_t)w->now_ms + clock % PERIOD_MS) / PERIOD_MS);
+    if (!gen_uses(&w->in, FEATURE_WRONG_CLOCKS) || drawn % 2 == 0)
+        return 0;
+    return (int64_t)(drawn / 2 % (2 * (uint64_t)ERROR_MAX_MS)) - ERROR_MAX_MS;
+}
+
 void gen_world_open(struct gen_world *w, const struct gen_installation *in, uint64_t seed)
 {
-    *w = (struct gen_world){.in = *in};
+    *w = (struct gen_world){.in = *in, .seed = seed};
     number_addresses(w);
     derive(w, &w->now, true);
     w->lasting = w->now;

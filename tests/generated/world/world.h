@@ -95,7 +95,8 @@ struct gen_observer { /* Each function is called before the change, except for o
 };
 
 struct gen_world {
-    struct gen_installation in; /* This is what the files of the controllers say now. */
+    struct gen_installation in;
+    uint64_t seed; /* This is what the files of the controllers say now. */
     int64_t now_ms;
     int64_t next_ms; /* The cluster has to return to the player then. */
     bool tells;      /* It prints the story. */
@@ -126,6 +127,9 @@ static inline bool gen_runs(const struct gen_world *w, int32_t service, int32_t 
 }
 
 /* ---- world.c */
+
+/* Returns how far the wall clock of a controller is off now. */
+int64_t gen_clock_error_ms(const struct gen_world *w, int32_t controller);
 
 void gen_world_open(struct gen_world *w, const struct gen_installation *in, uint64_t seed);
 __attribute__((format(printf, 2, 3))) void gen_tell(const struct gen_world *w, const char *format,

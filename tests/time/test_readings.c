@@ -1,0 +1,99 @@
+/* DATA-FIRST: how old is the last reading of a primary that is gone? */
+#include "tests/harness/harness.h"
+#include "tests/unit/replication_fixture.h"
+
+enum { RECENT_MS = 20000, LONG_MS = 60000 };
+
+static void setup(void)
+{
+    begin(0, "primary 100", "standby 100", "standby 100");
+}
+
+SUITE(.setup = setup, .teardown = teardown);
+
+static void lose_leader(struct age gap)
+{
+    real_time_note_gap(b.core, gap);
+    bench_wait(&b, 1);
+}
+
+/* The new leader has read the primary itself, and it does not answer any more. */
+static void report_own_reading(const char *written, int64_t age_ms)
+{
+    const struct member_position members[] = {{"n1", "", "exit 1", written, age_ms},
+                                              {"n2", "standby 100", "", "", 0},
+                                              {"n3", "standby 100", "", "", 0}};
+    bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
+                                 .positions = {b.core->leader, "web", 0, 0, members, 3, 0}});
+}
+
+static void expect_promotion(bool is_promoted)
+{
+    confirm("", "standby 100", "standby 100");
+    ck_assert_str_eq(promoted(), is_promoted ? "n2" : "");
+}
+
+static const struct {
+    struct age gap;
+    const char *written; /* NULL: The new leader has no reading. */
+    int64_t age_ms;
+    bool is_promoted;
+} gaps[] = {
+    {{RECENT_MS, true}, NULL, 0, true},
+    {{LONG_MS, true}, NULL, 0, false},
+    {{0, false}, NULL, 0, false},
+    {{LONG_MS, true}, "primary 100", RECENT_MS, true},
+    {{LONG_MS, false}, "primary 100", RECENT_MS, true},
+    {{LONG_MS, true}, "primary 105", RECENT_MS, true},
+    {{LONG_MS, true}, "primary 105", LONG_MS, false},
+    {{LONG_MS, true}, "primary 90", RECENT_MS, false},
+};
+
+TEST(the_time_without_a_leader_counts, .rows = COUNT_OF(gaps))
+{
+    lose_leader(gaps[_i].gap);
+    bench_leader(&b, 1);
+    if (gaps[_i].written != NULL)
+        report_own_reading(gaps[_i].written, gaps[_i].age_ms);
+    lose_node();
+    expect_promotion(gaps[_i].is_promoted);
+}
+
+static const struct {
+    int64_t away_ms;
+    int32_t addresses;
+    bool is_kept, is_promoted;
+    uint32_t fence_timeout_ms;
+} absences[] = {{LONG_MS, 0, false, true, LONG_MS}, {2 * LONG_MS, 0, false, false, LONG_MS},
+                {RECENT_MS, 0, false, true, 0},     {LONG_MS, 0, false, false, 0},
+                {LONG_MS, 1, false, true, 0},       {LONG_MS, 1, true, false, 0}};
+
+TEST(only_a_lease_ends_the_writes_of_a_primary_that_is_out_of_reach, .rows = COUNT_OF(absences))
+{
+    teardown();
+    addresses = absences[_i].addresses;
+    setup();
+    if (addresses > 0)
+        core_vip(b.core, 0)->is_kept = absences[_i].is_kept;
+    web()->fencing = FENCING_REQUIRED;
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, absences[_i].away_ms);
+    core_node(b.core, 0)->fence_timeout_ms = absences[_i].fence_timeout_ms;
+    bench_ask(&b, VERB_FENCED, "", "n1");
+    expect_promotion(absences[_i].is_promoted);
+}
+
+TEST(a_failed_promotion_of_the_old_primary_is_no_reading)
+{
+    bench_ask(&b, VERB_FAILOVER, "web", "");
+    lose_leader((struct age){LONG_MS, true});
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    bench_wait(&b, 6000);
+    confirm("", "standby 100", "standby 100");
+    ck_assert_str_eq(promoted(), "n1");
+    bench_end(&b, ORDER_PROMOTE, "n1", RESULT_FAILED);
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    ck_assert(replication_of(b.core, 0)->is_outdated);
+    ck_assert_int_gt(replication_reading_age(b.core, replication_of(b.core, 0), b.at_ms).ms,
+                     LONG_MS);
+}
