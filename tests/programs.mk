@@ -166,6 +166,7 @@ FAST_UNITS = \
 	test_source_memberships \
 	test_source_views \
 	test_ssh_key \
+	test_stop_snapshot \
 	test_store_damage \
 	test_store_reader \
 	test_stored_snapshot \
@@ -502,6 +503,7 @@ test_ssh_channels_SOURCES = tests/unit/test_ssh_channels.c
 test_ssh_key_SOURCES = tests/unit/test_ssh_key.c
 test_status_SOURCES = tests/unit/test_status.c $(STAGE_SOURCES)
 test_store_SOURCES = tests/unit/test_store.c tests/tools/engine_disk_faults.c
+test_stop_snapshot_SOURCES = tests/unit/test_stop_snapshot.c tests/tools/engine_disk_faults.c
 test_store_damage_SOURCES = tests/unit/test_store_damage.c tests/tools/engine_disk_faults.c
 test_store_reader_SOURCES = tests/unit/test_store_reader.c tests/tools/engine_disk_faults.c
 test_store_tools_SOURCES = tests/unit/test_store_tools.c

@@ -2,8 +2,10 @@
  */
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/log.h"
 #include "orchestrator/consensus/engine_setup.h"
 #include "orchestrator/consensus/engine_switch.h"
+#include "orchestrator/consensus/store/stop_snapshot.h"
 #include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
@@ -49,6 +51,22 @@ static int keep_params(struct engine *engine, const struct engine_params *params
     return ERR_OK;
 }
 
+/* The snapshot is removed first, because the log may need its room on the disk. */
+static int open_and_resume(struct engine *engine, struct errbuf *e)
+{
+    struct engine_mark mark;
+    struct kept_snapshot *snapshot = stop_snapshot_take(engine->state_dir, &mark);
+    int err = switch_open(engine, e);
+    if (err != ERR_OK || snapshot == NULL || !engine->ops->resume(engine->self, snapshot, &mark)) {
+        free(snapshot);
+        return err;
+    }
+    engine->mark = mark;
+    log_info("snapshot", "continuing from the state at the last stop, after entry %llu",
+             (unsigned long long)mark.index);
+    return ERR_OK;
+}
+
 int engine_open(struct loop *loop, const struct engine_params *params, struct engine **result,
                 struct errbuf *e)
 {
@@ -58,7 +76,7 @@ int engine_open(struct loop *loop, const struct engine_params *params, struct en
     engine->loop = loop;
     int err = keep_params(engine, params, e);
     if (err == ERR_OK)
-        err = switch_open(engine, e);
+        err = open_and_resume(engine, e);
     if (err == ERR_OK)
         *result = engine;
     else
@@ -66,12 +84,27 @@ int engine_open(struct loop *loop, const struct engine_params *params, struct en
     return err;
 }
 
+struct engine_mark engine_close_marked(struct engine *engine)
+{
+    struct engine_mark mark = {.index = 0};
+    if (engine == NULL)
+        return mark;
+    /* Journal rows that are missing come back only if their entries are applied again. */
+    if (switch_close(engine) && engine->mark.index == engine->handed_index)
+        mark = engine->mark;
+    free_engine(engine);
+    return mark;
+}
+
 void engine_close(struct engine *engine)
 {
-    if (engine == NULL)
-        return;
-    switch_close(engine);
-    free_engine(engine);
+    engine_close_marked(engine);
+}
+
+int engine_keep_stop_snapshot(const char *state_dir, const struct engine_mark *mark,
+                              const void *bytes, size_t size, struct errbuf *e)
+{
+    return stop_snapshot_write(state_dir, mark, bytes, size, e);
 }
 
 void engine_reload(struct engine *engine, const Ephor__EngineSetup *setup)

@@ -66,6 +66,19 @@ int engine_open(struct loop *loop, const struct engine_params *params, struct en
  * proposals that did not make it get ERR_CANCELED. Not from inside a callback. NULL is fine. */
 void engine_close(struct engine *engine);
 
+struct engine_mark { /* It tells an entry from those of other histories. */
+    uint64_t index, term, checksum;
+};
+
+/* Closes as engine_close does, and returns the last entry that was handed on. Its index is 0 if
+ * the next start has a snapshot of that state anyway, or has to apply the entries again. */
+struct engine_mark engine_close_marked(struct engine *engine);
+
+/* Keeps the state after that entry beside the closed log. The next start hands it to on_snapshot
+ * in place of all up to that entry, if the log still has the entry. The log does not change. */
+int engine_keep_stop_snapshot(const char *state_dir, const struct engine_mark *mark,
+                              const void *bytes, size_t size, struct errbuf *e);
+
 /* The credentials for an external engine may be new. NULL is fine. */
 void engine_reload(struct engine *engine, const Ephor__EngineSetup *setup);
 

@@ -50,7 +50,8 @@ struct engine {
 
     bool is_leading, is_told_leading; /* by the implementation; as the user knows it */
     uint64_t term;
-    uint64_t handed_index; /* the next engine begins before it again */
+    uint64_t handed_index;   /* the next engine begins before it again */
+    struct engine_mark mark; /* of the newest entry that was handed on or resumed from */
     int storage_err;
 
     enum switch_stage stage;

@@ -7,10 +7,14 @@
 /* Of a message between external engines. It begins with a zero, which none of Raft does. */
 enum { ENGINE_BEAT_SIZE = 18 };
 
+struct kept_snapshot;
+
 struct engine_ops {
     int (*open)(struct loop *loop, const struct engine_params *params, void **self,
                 struct errbuf *e);
-    void (*close)(void *self);
+    /* Just after open: hand this on first. It is taken, unless it does not fit the log (false). */
+    bool (*resume)(void *self, struct kept_snapshot *snapshot, const struct engine_mark *mark);
+    bool (*close)(void *self); /* False: The file lacks entries or journal rows of this run. */
     void (*reload)(void *self, const Ephor__EngineSetup *setup); /* NULL: there is nothing to do */
     void (*propose)(void *self, const void *bytes, size_t size, engine_propose_cb *cb, void *data);
     void (*read)(void *self, engine_read_cb *cb, void *data);

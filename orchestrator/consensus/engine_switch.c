@@ -16,6 +16,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/engine_poll.h"
 #include "orchestrator/consensus/engine_setup.h"
+#include "orchestrator/consensus/store/stop_snapshot.h"
 #include "orchestrator/sys/now.h"
 
 #include <string.h>
@@ -109,6 +110,7 @@ static void on_entry(void *data, uint64_t index, uint64_t term, const void *byte
     if (!is_news(engine, index) || take_seal(engine, index, term, bytes, size))
         return;
     engine->handed_index = index;
+    engine->mark = stop_snapshot_mark(index, term, bytes, size);
     engine->params.callbacks->on_entry(engine->params.data, index, term, bytes, size);
 }
 
@@ -410,13 +412,14 @@ int switch_open(struct engine *engine, struct errbuf *e)
     return err;
 }
 
-void switch_close(struct engine *engine)
+bool switch_close(struct engine *engine)
 {
     poll_end(engine);
     finish(engine, ERR_CANCELED, "the controller is stopping; see 'ephorctl cluster status'");
     while (engine->refused.head != NULL)
         answer_refused(engine, ERR_CANCELED);
     engine->is_closing = true; /* from now on the implementation refuses */
-    engine->ops->close(engine->self);
+    bool is_stored = engine->ops->close(engine->self);
     timer_free(engine->timer);
+    return is_stored;
 }

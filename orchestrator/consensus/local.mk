@@ -33,6 +33,7 @@ libconsensus_a_SOURCES = \
 	orchestrator/consensus/store/round.c orchestrator/consensus/store/round.h \
 	orchestrator/consensus/store/scrub.c orchestrator/consensus/store/scrub.h \
 	orchestrator/consensus/store/snapshot_plan.c orchestrator/consensus/store/snapshot_plan.h \
+	orchestrator/consensus/store/stop_snapshot.c orchestrator/consensus/store/stop_snapshot.h \
 	orchestrator/consensus/store/store.c orchestrator/consensus/store/store.h \
 	orchestrator/consensus/store/store_file.c orchestrator/consensus/store/store_file.h \
 	orchestrator/consensus/store/store_reader.c orchestrator/consensus/store/store_reader.h \

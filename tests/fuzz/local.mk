@@ -35,6 +35,7 @@ FUZZ_TARGETS = \
 	fuzz_roll \
 	fuzz_series \
 	fuzz_source \
+	fuzz_stop_snapshot \
 	fuzz_store \
 	fuzz_syntax \
 	fuzz_tls \
@@ -93,6 +94,8 @@ fuzz_series_SOURCES = tests/fuzz/fuzz_series.c $(FUZZ_MAIN)
 fuzz_series_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=100
 fuzz_source_SOURCES = tests/fuzz/fuzz_source.c orchestrator/ctl/config/policy_text.c $(FUZZ_MAIN)
 fuzz_source_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=1000
+fuzz_stop_snapshot_SOURCES = tests/fuzz/fuzz_stop_snapshot.c $(FUZZ_MAIN)
+fuzz_stop_snapshot_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_RUNS=1000
 fuzz_store_SOURCES = tests/fuzz/fuzz_store.c $(FUZZ_MAIN)
 fuzz_syntax_SOURCES = tests/fuzz/fuzz_syntax.c $(FUZZ_MAIN)
 fuzz_syntax_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_SEEDS='"$(abs_top_srcdir)/tests/conf"'

@@ -3,7 +3,8 @@
  *
  *   LD_PRELOAD=.../eio.so EIO_IN=/that/folder EIO_WHILE=/path/of/the/file
  *
- * With EIO_HANGS=1 they wait until the file is gone, and then succeed.
+ * With EIO_HANGS=1 they wait until the file is gone, and then succeed. With EIO_OF=log.db-wal only
+ * that file fails, so that a controller can start and show its state, but not change it.
  *
  * In front of a sanitizer's library it needs ASAN_OPTIONS=verify_asan_link_order=0; the call goes
  * on to the sanitizer, and from there to the C library. Never sanitized itself: it is also loaded
@@ -27,8 +28,8 @@ static bool is_in(int fd, const char *folder)
     if (size < 0)
         return false;
     path[size] = '\0';
-    const char *name = strrchr(path, '/');
-    return name != NULL && strstr(name, "log.db") != NULL &&
+    const char *name = strrchr(path, '/'), *part = getenv("EIO_OF");
+    return name != NULL && strstr(name, part != NULL ? part : "log.db") != NULL &&
            (size_t)(name - path) == strlen(folder) &&
            strncmp(path, folder, (size_t)(name - path)) == 0;
 }

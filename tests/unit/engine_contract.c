@@ -79,6 +79,45 @@ TEST(a_restart_begins_with_the_snapshot)
     ck_assert_uint_eq(first->hash, hash);
 }
 
+/* In the second row the log has a snapshot, too, and the members have changed since. */
+TEST(a_start_continues_from_the_snapshot_of_the_stop, .rows = 2)
+{
+    world_start(1);
+    world_commit(_i == 0 ? 1 : WORLD_TRAILING + 1, 10);
+    world_start(2);
+    ck_assert_int_eq(world_change(2, 1), ERR_OK);
+    uint64_t index = world_commit(1, 10), hash = first->hash;
+    AWAIT(world_agrees());
+    world_stop_with_snapshot(2);
+    world_stop_with_snapshot(1);
+    struct controller *second = world_start(2);
+    AWAIT(second->index != 0);
+    ck_assert_uint_eq(second->snapshots_restored, 1);
+    ck_assert(second->index == index && second->hash == hash);
+
+    /* The next snapshots of the log need the members of the entries that were passed over. */
+    world_start(1);
+    world_commit(3 * WORLD_TRAILING, 10);
+    AWAIT(world_agrees());
+    restart_all(2);
+    world_commit(1, 10);
+    AWAIT(world_agrees());
+    ck_assert(first->members == 2 && second->members == 2);
+}
+
+TEST(a_controller_catches_up_behind_the_snapshot_of_its_stop, .rows = 2)
+{
+    world_grow(3);
+    world_commit(1, 10);
+    AWAIT(world_agrees());
+    uint32_t id = world_other(world_leader())->id;
+    world_stop_with_snapshot(id);
+    world_commit(_i == 0 ? 1 : 3 * WORLD_TRAILING, 10);
+    struct controller *back = world_start(id);
+    AWAIT(world_agrees());
+    ck_assert_uint_ge(back->snapshots_restored, 1);
+}
+
 TEST(large_entries_and_snapshots_reach_all)
 {
     for (uint32_t id = 1; id <= WORLD_SIZE; id++)

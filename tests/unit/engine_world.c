@@ -345,6 +345,18 @@ void world_stop(uint32_t id)
     c->is_leading = false;
 }
 
+void world_stop_with_snapshot(uint32_t id)
+{
+    struct controller *c = &world.controllers[id];
+    struct errbuf e = {""};
+    const struct engine_mark mark = engine_close_marked(c->engine);
+    const uint64_t state[3] = {c->hash, c->entries, XXH3_64bits("", 0)};
+    c->engine = NULL;
+    c->is_leading = false;
+    ck_assert_uint_eq(mark.index, c->index);
+    ck_assert_int_eq(engine_keep_stop_snapshot(c->dir, &mark, state, sizeof(state), &e), ERR_OK);
+}
+
 void world_turn(int64_t deadline_ms, const char *awaited)
 {
     char text[2 * ERR_TEXT_SIZE];

@@ -76,6 +76,7 @@ void world_turn(int64_t deadline_ms, const char *awaited);
 int world_try_start(uint32_t id, struct errbuf *e);
 struct controller *world_start(uint32_t id);
 void world_stop(uint32_t id);
+void world_stop_with_snapshot(uint32_t id);
 void world_grow(uint32_t count); /* start so many, and make them voters */
 
 struct controller *world_leader(void); /* one that is not cut off; NULL: none */

@@ -6,6 +6,8 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/proto/message_copy.h"
 
+#include <stdlib.h>
+
 enum { APPLY_MAX = 512 }; /* entries handed on before the loop gets its turn */
 
 static void answer(struct raft_engine *engine, struct proposal *proposal)
@@ -87,6 +89,12 @@ void report_if_leading(struct raft_engine *engine)
 
 /* ---- the log */
 
+/* A witness stores and applies nothing, and the snapshot of a stop contains all before it. */
+static bool needs_content(const struct raft_engine *engine)
+{
+    return !drive_is_witness(engine) && engine->stop_snapshot == NULL;
+}
+
 /* False: it is not in the file yet. */
 static bool hand_on_snapshot(struct raft_engine *engine)
 {
@@ -98,14 +106,14 @@ static bool hand_on_snapshot(struct raft_engine *engine)
     if (kept == NULL)
         return false;
     int err = stored_snapshot_open(&stored, kept->bytes, kept->size, &e);
-    if (err == ERR_OK && !drive_is_witness(engine))
+    if (err == ERR_OK && needs_content(engine))
         err = stored_snapshot_unpack(&stored, &e);
     PRE(err == ERR_OK);
     engine->applied = kept->index;
     roster_close(&engine->applied_roster);
     roster_init(&engine->applied_roster, stored.membership_index, message_copy(stored.members));
     engine->is_calling_back = true;
-    if (!drive_is_witness(engine))
+    if (needs_content(engine))
         engine->callbacks->on_snapshot(engine->data, kept->index, kept->term, stored.state,
                                        stored.size);
     engine->is_calling_back = false;
@@ -122,13 +130,12 @@ static void answer_applied(struct raft_engine *engine)
     }
 }
 
-/* A witness stores and applies nothing. */
 static void hand_on_entry(struct raft_engine *engine)
 {
     uint64_t index = engine->applied + 1;
     struct log_entry *entry = log_entry_hold(log_cache_at(&engine->cache, index));
     engine->applied = index;
-    if (entry->kind == RAFT_ENTRY_DATA && !drive_is_witness(engine)) {
+    if (entry->kind == RAFT_ENTRY_DATA && needs_content(engine)) {
         engine->is_calling_back = true;
         engine->callbacks->on_entry(engine->data, index, entry->term, entry->bytes, entry->size);
         engine->is_calling_back = false;
@@ -139,9 +146,30 @@ static void hand_on_entry(struct raft_engine *engine)
     log_entry_drop(entry);
 }
 
+/* The members are gathered from what it passes over. That happens in one turn, so that nobody sees
+ * entries counted as applied whose state is missing. A leader may have changed the log by now. */
+static void hand_on_stop_snapshot(struct raft_engine *engine)
+{
+    struct kept_snapshot *stop = engine->stop_snapshot;
+    uint64_t base = raft_snapshot(engine->raft)->index;
+    bool fits = !engine->is_overruled && base < stop->index &&
+                (engine->applied >= base || hand_on_snapshot(engine));
+    while (fits && engine->applied < stop->index)
+        hand_on_entry(engine);
+    engine->stop_snapshot = NULL;
+    engine->is_calling_back = true;
+    if (fits)
+        engine->callbacks->on_snapshot(engine->data, stop->index, stop->term, stop->bytes,
+                                       stop->size);
+    engine->is_calling_back = false;
+    free(stop);
+}
+
 bool report_entries(struct raft_engine *engine)
 {
     bool is_all = true;
+    if (engine->stop_snapshot != NULL)
+        hand_on_stop_snapshot(engine);
     for (int n = 0; engine->applied < engine->apply_to && !engine->is_overruled; n++) {
         is_all = n < APPLY_MAX || engine->is_closing;
         if (!is_all)

@@ -54,6 +54,7 @@ struct raft_engine {
     struct draft draft;
     struct row_queue rows;
     bool rows_were_dropped;
+    bool has_lost_rows; /* at any time in this run */
     struct snapshot_plan snapshots;
     struct kept_snapshot *kept; /* durable: the newest, and those that are being sent */
 
@@ -66,6 +67,7 @@ struct raft_engine {
     struct buf packed;   /* scratch */
     struct buf incoming; /* chunks of a snapshot */
 
+    struct kept_snapshot *stop_snapshot; /* until it is handed on */
     uint64_t apply_to, applied;
     bool is_overruled; /* A leader has replaced entries that an earlier run knew as committed. */
     bool is_leading;   /* and its user was told so */

@@ -12,6 +12,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/engine_setup.h"
 #include "orchestrator/consensus/raft/engine_state.h"
+#include "orchestrator/consensus/store/stop_snapshot.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/proto/raft_message.h"
 #include "orchestrator/sys/now.h"
@@ -50,6 +51,7 @@ static void keep_rows_bounded(struct raft_engine *engine)
                     "journal rows cannot be written; the oldest of more than %d are dropped",
                     PENDING_ROWS_MAX);
     engine->rows_were_dropped |= dropped > 0;
+    engine->has_lost_rows |= dropped > 0;
 }
 
 static void start_round(struct raft_engine *engine)
@@ -310,6 +312,7 @@ static void free_engine(struct raft_engine *engine)
     store_close(engine->store);
     row_clear(&engine->rows);
     snapshot_plan_close(&engine->snapshots);
+    free(engine->stop_snapshot);
     free(engine->name);
     free(engine);
 }
@@ -371,6 +374,20 @@ static int raft_engine_open(struct loop *loop, const struct engine_params *param
     return ERR_OK;
 }
 
+/* Only committed entries were handed on, so this one needs no leader to confirm it. */
+static bool raft_engine_resume(void *self, struct kept_snapshot *snapshot,
+                               const struct engine_mark *mark)
+{
+    struct raft_engine *engine = self;
+    if (drive_is_witness(engine) || mark->index <= raft_snapshot(engine->raft)->index ||
+        !stop_snapshot_follows(mark, log_cache_at(&engine->cache, mark->index)))
+        return false;
+    engine->stop_snapshot = snapshot;
+    if (mark->index > engine->apply_to)
+        engine->apply_to = mark->index;
+    return true;
+}
+
 /* What waits is written here and now, and what that brings to the journal. New proposals are
  * refused by now, so this ends. */
 static void flush(struct raft_engine *engine)
@@ -394,7 +411,7 @@ static void flush(struct raft_engine *engine)
         log_warning("journal", "%zu journal rows could not be written", engine->rows.count);
 }
 
-static void raft_engine_close(void *self)
+static bool raft_engine_close(void *self)
 {
     struct raft_engine *engine = self;
     PRE(!engine->is_calling_back);
@@ -409,7 +426,10 @@ static void raft_engine_close(void *self)
     report_given_up(engine, ERR_CANCELED);
     reads_close(engine);
     report_answers(engine, &engine->refused);
+    bool is_stored = !engine->has_failed && !engine->is_overruled && !engine->has_lost_rows &&
+                     engine->rows.head == NULL;
     free_engine(engine);
+    return is_stored;
 }
 
 /* ---------------------------------------------------------------- the interface */
@@ -511,6 +531,7 @@ static void raft_engine_journal(void *self, const struct journal_row *source)
     if (row == NULL) {
         log_warning("journal", "out of memory for a journal row of entry %llu",
                     (unsigned long long)source->index);
+        engine->has_lost_rows = true;
         return;
     }
     row_push(&engine->rows, row);
@@ -520,6 +541,7 @@ static void raft_engine_journal(void *self, const struct journal_row *source)
 
 const struct engine_ops raft_engine_ops = {
     .open = raft_engine_open,
+    .resume = raft_engine_resume,
     .close = raft_engine_close,
     .propose = raft_engine_propose,
     .read = raft_engine_read,
