@@ -161,3 +161,8 @@ def an_upgrade_from_9be8020(lab: Lab) -> None:
 @scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, release="f786163", edits=EDITS)
 def an_upgrade_from_f786163(lab: Lab) -> None:
     upgrade_programs(lab)
+
+
+@scenario(tier="slow", controllers=3, nodes=3, seconds=60, settle=False, release="51da5df", edits=EDITS)
+def an_upgrade_from_51da5df(lab: Lab) -> None:
+    upgrade_programs(lab)

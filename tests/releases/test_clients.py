@@ -10,7 +10,8 @@ from controller import Controller  # noqa: E402
 from harness import TOP, claim, run_cases  # noqa: E402
 from outcome import EXIT_SKIP  # noqa: E402
 
-VERSIONS = {"2adab6d": "0.1.0", "9be8020": "0.2.0", "f786163": "0.3.0"}
+VERSIONS = {"2adab6d": "0.1.0", "9be8020": "0.2.0", "f786163": "0.3.0", "51da5df": "0.4.0"}
+WITH_LABELS = ("f786163", "51da5df")
 
 
 def compare_apply_and_roll_back(daemon: Controller, ephorctl: str, unchanged: list[str]) -> None:
@@ -45,15 +46,16 @@ def test_its_ephorctl(commit: str) -> None:
     """The policy has to contain the source for 0.3.0, which earlier releases report as another order."""
     with Controller() as daemon:
         daemon.begin()
-        compare_apply_and_roll_back(daemon, f"releases/{commit}/ephorctl", [] if commit == "f786163" else ["order"])
-        if commit == "f786163":
+        compare_apply_and_roll_back(daemon, f"releases/{commit}/ephorctl", [] if commit in WITH_LABELS else ["order"])
+        if commit in WITH_LABELS:
             daemon.edit("r1", "r2")
             claim(daemon.diff(1)["changes"][0]["setting"] == "labels.rack", "it does not see labels")
 
 
 def test_its_ephorctl_when_ephord_knows_the_version(commit: str) -> None:
+    """From 0.4.0 on, ephorctl names its version itself, so the variable for earlier ones must not affect it."""
     with Controller() as daemon:
-        daemon.begin(VERSIONS[commit])
+        daemon.begin("0.1.0" if commit == "51da5df" else VERSIONS[commit])
         compare_apply_and_roll_back(daemon, f"releases/{commit}/ephorctl", [])
 
 

@@ -37,7 +37,7 @@ def list_clients(build: str) -> list[Job]:
     source = "releases/test_clients.py"
     return [Job(f"clients_of_{commit}", ["env", "-C", build, f"RELEASE={commit}", os.path.join(TESTS, source)], 20,
                 prepare=build_release(build, commit), prepare_seconds=RELEASE_BUILD_S, source=source)
-            for commit in ("2adab6d", "9be8020", "f786163")]
+            for commit in ("2adab6d", "9be8020", "f786163", "51da5df")]
 
 
 def list_guides(build: str) -> list[Job]:
