@@ -19,7 +19,7 @@ dist-hook:
 
 TESTS += tests/packages/test_version.sh
 FAST_TESTS += tests/packages/test_removal.sh tests/releases/test_downgrade.sh tests/releases/test_formats.py
-TESTS += tests/releases/test_interface.py
+TESTS += tests/releases/test_interface.py tests/releases/test_killed.py
 
 # The objects of ephor-node for nodes without its package; configure.ac chooses the libraries.
 pkglibexec_PROGRAMS += ephor-node-portable
