@@ -93,6 +93,22 @@ def test_it_goes_on(daemon: Successor) -> None:
     daemon.claim_past_is_kept()
 
 
+def test_a_problem_is_still_acknowledged_a_month_later(daemon: Successor) -> None:
+    def is_acknowledged(status: Any) -> list[bool]:
+        return [problem["acknowledged"] for problem in status["problems"] if problem["object"] == "broken"]
+
+    def is_confirmed() -> bool:
+        check = next(check for check in daemon.view("status")["checks"] if check["id"] == "broken/near/closed")
+        return bool(check["runs"] >= 5 and check["state"] == "critical")
+
+    claim(is_acknowledged(daemon.before["status"]) == [True], daemon.before["status"]["problems"])
+    daemon.start_after(30 * 86400)
+    daemon.wait_for_leader()
+    wait_for("this version has seen the problem", is_confirmed)
+    status = daemon.view("status?consistent=1")
+    claim(is_acknowledged(status) == [True], f"it is not acknowledged:\n{daemon.ctl('journal', 'broken')}")
+
+
 if __name__ == "__main__":
     needs.require("ip", "unshare")
     if not FAKETIME:
