@@ -84,6 +84,7 @@ def read_views(lab: Lab) -> dict[str, Any]:
 
 def kill_all(lab: Lab, status: Any) -> None:
     """Children would stop in order if only their supervisor died, and it would restart them."""
+    assert lab.ephord is not None
     lab.ephord.send_signal(signal.SIGSTOP)
     for process in status["processes"]:
         if process["pid"] not in (0, lab.ephord.pid):
