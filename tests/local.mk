@@ -92,7 +92,7 @@ list-tests:
 programs: $(BUILT_SOURCES) config.h tests/harness/paths.h
 	@$(MAKE) $(AM_MAKEFLAGS) $(WANTED)
 # The programs that scripts among FAST_TESTS start, and those that scripts start in the build without sanitizers.
-FAST_NEEDS = actions/gate
+FAST_NEEDS = actions/gate past_replay
 SHIPPED_NEEDS = made_up_series perfitems resident_c stage tests/modules/echo.so
 
 # A benchmark refuses any build but an optimized one, except when it only shows that it works.
@@ -189,6 +189,7 @@ include tests/fuzz/local.mk
 include tests/raft/explorer.mk
 include tests/sim/local.mk
 include tests/generated/local.mk
+include tests/past/local.mk
 include tests/problems/local.mk
 include tests/system/local.mk
 include tests/planted/local.mk

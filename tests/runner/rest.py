@@ -4,7 +4,7 @@ import os
 import sys
 
 from runner.changes import read_commit
-from runner.durations import COUNTED_BUILD_S, TOOLS, look_up
+from runner.durations import COUNTED_BUILD_S, SEARCH_BUILD_S, TOOLS, look_up
 from runner.jobs import RELEASE_BUILD_S, TESTS, TOP, Job, as_owner, build_release
 from runner.quick import (COMPUTING_LIMIT_S, COUNTED_TESTS, SLOW_BENCHMARKS, Makefile, Parts, list_benchmarks,
                           list_scenarios, make)
@@ -38,6 +38,14 @@ def list_clients(build: str) -> list[Job]:
     return [Job(f"clients_of_{commit}", ["env", "-C", build, f"RELEASE={commit}", os.path.join(TESTS, source)], 20,
                 prepare=build_release(build, commit), prepare_seconds=RELEASE_BUILD_S, source=source)
             for commit in ("2adab6d", "9be8020", "f786163", "51da5df")]
+
+
+def list_past(build: str) -> list[Job]:
+    """Each commit compares other histories with the release."""
+    command = as_owner(build, sys.executable, os.path.join(TESTS, "past", "compare.py"), "--seeds", "2000",
+                       "--first", str(read_commit()[1]))
+    return [Job("past_rules", command, 80, COMPUTING_LIMIT_S, computes=True, prepare=make(build, "past-programs"),
+                prepare_seconds=RELEASE_BUILD_S + SEARCH_BUILD_S, source="past/compare.py")]
 
 
 def list_guides(build: str) -> list[Job]:
@@ -85,6 +93,7 @@ def list_parts(build: str) -> Parts:
                          limit=1800, prepare=make(build, "test_partial_failures"), prepare_seconds=10,
                          source="health/test_random_errors.c")],
             "clients": list_clients(build),
+            "past": list_past(build),
             "benchmarks": [job for job in list_benchmarks(build) if job.name in SLOW_BENCHMARKS],
             "guides": list_guides(build),
             "archive": [Job("distcheck", distcheck, 170, limit=1800, alone=True)]}

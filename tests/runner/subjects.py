@@ -62,6 +62,7 @@ SUBJECTS = {
     "pair": Subject("consensus/lineage core/*/data core/rules/parting machine/histories "
                     "quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
                     "lab/pair* *_pair *_pair_*"),
+    "past": Subject("core/ machine/", "past/*"),
     "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
                       "lab/policy lab/predictions"),
     "providers": Subject("actor/providers/ etc/providers/ etc/bgp/ act*ports actions/node/port actions/scripts/expiry",

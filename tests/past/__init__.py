@@ -1,0 +1,1 @@
+"""Compares the released rules of this tree with the release; see CONTRIBUTING.md."""
