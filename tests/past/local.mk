@@ -37,3 +37,11 @@ update-past: past-programs
 clean-local: clean-past
 clean-past:
 	rm -rf past past_release_replay
+
+# The simulator, with an upgrade at a random entry of each seed.
+check_PROGRAMS += whole_upgrades
+whole_upgrades_SOURCES = $(whole_SOURCES) tests/past/upgrade.c tests/past/rules.c tests/past/rules.h
+whole_upgrades_CPPFLAGS = $(WHOLE_CPPFLAGS)
+whole_upgrades_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=machine_take,--wrap=sim_world_begin
+whole_upgrades_LDADD = $(TEST_LINKER) $(whole_LDADD)
+VIRTUAL_TESTS += tests/past/upgrades.sh

@@ -8,3 +8,8 @@ void past_rules_limit(uint32_t rules)
 {
     core_rules_max = rules;
 }
+
+void past_rules_begin(uint32_t rules)
+{
+    core_rules_first = core_rules_max = rules;
+}

@@ -10,4 +10,7 @@ enum { PAST_RULES_FIRST = 14, PAST_RULES_LAST = 17 };
 /* From now on, all simulated controllers report that they support no later rules. */
 void past_rules_limit(uint32_t rules);
 
+/* The same, and the next cluster follows these rules from its first entry on. */
+void past_rules_begin(uint32_t rules);
+
 #endif
