@@ -97,3 +97,14 @@ TEST(a_failed_promotion_of_the_old_primary_is_no_reading)
     ck_assert_int_gt(replication_reading_age(b.core, replication_of(b.core, 0), b.at_ms).ms,
                      LONG_MS);
 }
+
+TEST(why_gives_the_age_of_the_reading_when_it_is_asked)
+{
+    static struct explanation list[EXPLANATIONS_MAX];
+    bool is_told = false;
+    lose_leader((struct age){RECENT_MS, true});
+    b.core->wall_ms = 1;
+    for (uint32_t i = rule_explain_at(b.core, 0, 1 + 7000, list); i-- > 0;)
+        is_told |= strstr(list[i].text, "position was recorded 27s ago") != NULL;
+    ck_assert(is_told);
+}

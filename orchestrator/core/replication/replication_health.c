@@ -353,11 +353,12 @@ void replication_explain(const struct core *core, int32_t service, struct rule_t
                       core_node_of(core, i)->name, replication_replica(core, r, i)->setup);
     if (!r->seen.is_known)
         return;
+    int64_t read_ms = core->at_ms + (trace->age_ms > 0 ? trace->age_ms : 0);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (i == replication_primary(core, r))
             rule_pass(trace, RULE_NEWEST_DATA, "%s: the primary's position was recorded %s ago",
                       core_node_of(core, i)->name,
-                      age_text(replication_reading_age(core, r, core->at_ms), age));
+                      age_text(replication_reading_age(core, r, read_ms), age));
         else if (replication_is_behind(core, i, text))
             rule_pass(trace, RULE_NEWEST_DATA, "%s: %s", core_node_of(core, i)->name, text);
         else if (replication_lag(core, i) != POSITION_UNKNOWN)
