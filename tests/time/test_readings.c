@@ -108,3 +108,16 @@ TEST(why_gives_the_age_of_the_reading_when_it_is_asked)
         is_told |= strstr(list[i].text, "position was recorded 27s ago") != NULL;
     ck_assert(is_told);
 }
+
+TEST(a_reboot_does_not_tell_how_long_the_primary_wrote_before_it, .rows = 2)
+{
+    report("primary 100\nboots=standby", "standby 100", "standby 100");
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, LONG_MS);
+    core_node(b.core, 0)->boot++;
+    bench_reach(&b, "n1", true);
+    crash();
+    bench_wait(&b, 6000);
+    confirm(_i == 0 ? "standby 50" : "", "standby 100", "standby 100");
+    ck_assert_str_eq(promoted(), _i == 0 ? "n2" : "");
+}

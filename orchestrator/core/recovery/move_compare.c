@@ -43,8 +43,7 @@ static bool may_have_served_unseen(const struct core *core, const struct replica
            (node_is_unreachable(node) || node->reach_since_ms > r->seen_ms);
 }
 
-/* The policy itself lets the old primary run for so long, and so accepts what it writes meanwhile.
- */
+/* The policy lets the old primary run for so long, and thus accepts what it writes meanwhile. */
 static int64_t accepted_wait_ms(const struct core *core, const struct service *s)
 {
     int64_t site_ms = core->sites.count > 0 ? service_settings(s)->site_wait_ms : 0;
@@ -63,11 +62,15 @@ static int64_t find_end_of_writes(const struct core *core, const struct replicat
         failed_ms = m->since_ms;
     if (node_is_unreachable(node) && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
-    if (may_have_served_unseen(core, r, s) && failed_ms < s->since_ms - accepted_wait_ms(core, s))
+    bool is_unseen = may_have_served_unseen(core, r, s);
+    if (is_unseen && failed_ms < s->since_ms - accepted_wait_ms(core, s))
         failed_ms = s->since_ms - accepted_wait_ms(core, s);
+    /* It has been a standby since its boot. What it wrote unseen before that may still be on its
+     * disk, unless its position shows otherwise. */
     if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&
-        r->away_boot != node->boot)
-        failed_ms = r->away_ms; /* It has been a standby since its boot. */
+        r->away_boot != node->boot &&
+        (!is_unseen || replication_replica(core, r, s->from)->position.is_known))
+        failed_ms = r->away_ms;
     return failed_ms;
 }
 

@@ -10,6 +10,8 @@ enum {
     UNREAD_WRITES = (2000 + 5000 + 30000) / GEN_WRITE_MS,
     /* The log gets the reading of the previous round, and only every five seconds. */
     UNLOGGED_MS = 10000,
+    /* The manual adds site_wait, and the defaults of fence_after and of a fence device. */
+    FENCING_MS = 5000 + 30000,
 };
 
 void gen_writes_note_reading(struct gen_judge *j, int32_t s, int32_t node, int32_t controller)
@@ -49,7 +51,10 @@ static const char *find_flaw(const struct gen_judge *j, int32_t s, int32_t node,
         return "planned";
     if (count_known_loss(j, s, node) > max_lag)
         return "beyond-max-lag";
-    return lost > max_lag + UNREAD_WRITES + UNLOGGED_MS / GEN_WRITE_MS ? "long-unread" : NULL;
+    int64_t waited_ms = (gen_uses(&j->w->in, FEATURE_SITES) ? GEN_SITE_WAIT_MS : 0) +
+                        (gen_uses(&j->w->in, FEATURE_FENCES) ? FENCING_MS : 0);
+    int64_t unread = UNREAD_WRITES + (UNLOGGED_MS + waited_ms) / GEN_WRITE_MS;
+    return lost > max_lag + unread ? "long-unread" : NULL;
 }
 
 static void check_rejoin(struct gen_judge *j, const struct gen_command *c)
