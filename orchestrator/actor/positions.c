@@ -1,6 +1,6 @@
 /* Every controller reads positions, so that a new leader knows how far a primary had come that
  * failed together with the old leader. They stay in memory. The leader writes them to the log when
- * a decision could change, once a minute, and after each round that a move has asked for. */
+ * a decision could change, regularly, and after each round that a move has asked for. */
 #include "orchestrator/actor/positions.h"
 
 #include "orchestrator/actor/actor.h"
@@ -22,8 +22,11 @@
 
 enum {
     REFRESH_MS = 60000, /* of the log, if nothing of importance changes */
-    LAG_MS = 5000,      /* between two reports that only differ in how the standbys lag */
-    AGAIN_MS = 200,     /* between the rounds for a move */
+    /* Without synchronous standbys, a failover needs a recent reading. The log has to have one for
+     * a controller that has just restarted. */
+    ASYNCHRONOUS_REFRESH_MS = 10000,
+    LAG_MS = 5000,  /* between two reports that only differ in how the standbys lag */
+    AGAIN_MS = 200, /* between the rounds for a move */
 };
 
 struct sample {
@@ -235,7 +238,8 @@ static void end_round(struct position_reader *reader)
     bool has_changed = reader->order != 0 || reader->follows_promotion ||
                        reader->term != actor->term || roles != reader->roles ||
                        (lags != reader->lags && quiet_ms >= LAG_MS);
-    if (!(has_changed || reader->repeats || quiet_ms >= REFRESH_MS) || !actor_may_act(actor))
+    int64_t refresh_ms = reader->settings->synchronous > 0 ? REFRESH_MS : ASYNCHRONOUS_REFRESH_MS;
+    if (!(has_changed || reader->repeats || quiet_ms >= refresh_ms) || !actor_may_act(actor))
         return;
     send_report(reader);
     reader->repeats = has_changed;

@@ -90,13 +90,21 @@ const char *age_text(struct age age, char text[32])
 
 /* ---------------------------------------------------------------- dates */
 
+/* If the clocks before and after a measured gap contradict its length, one of them was wrong. The
+ * later one is believed, so that the present minus a date remains the age. */
 int64_t real_time_date(const struct core *core, int64_t at_ms)
 {
-    int64_t offset_ms = core->wall_ms - core->at_ms;
+    enum { DIFFER_MAX_MS = 10000 }; /* An entry may wait for almost so long before it is stamped. */
+    int64_t offset_ms = core->wall_ms - core->at_ms, set_ms = 0;
     if (at_ms <= 0 || core->wall_ms <= 0)
         return 0;
-    for (uint32_t i = core->gaps.count; i-- > 0 && core->gaps.list[i].at_ms >= at_ms;)
-        offset_ms = core->gaps.list[i].offset_ms;
+    for (uint32_t i = core->gaps.count; i-- > 0 && core->gaps.list[i].at_ms >= at_ms;) {
+        const struct time_gap *gap = &core->gaps.list[i];
+        int64_t error_ms = offset_ms - gap->length.ms - (gap->offset_ms + set_ms);
+        if (gap->length.is_known && (error_ms > DIFFER_MAX_MS || error_ms < -DIFFER_MAX_MS))
+            set_ms += error_ms;
+        offset_ms = gap->offset_ms + set_ms;
+    }
     return at_ms + offset_ms;
 }
 

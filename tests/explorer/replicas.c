@@ -112,6 +112,7 @@ void replicas_form(struct core *core, int64_t now_ms)
     int64_t shift_ms = WORLD_START_MS - now_ms;
     r->seen_ms = WORLD_START_MS;
     r->reading = (struct instant){0};
+    r->cut_off_ms = 0;
     r->promoted_ms = 0;
     if (r->no_writes_ms != 0)
         r->no_writes_ms = r->no_writes_ms + r->interval_ms + NO_WRITES_SLACK_MS <= now_ms

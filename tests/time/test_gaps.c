@@ -112,6 +112,18 @@ TEST(a_pause_keeps_its_date, .rows = COUNT_OF(rules))
     ck_assert_int_eq(real_time_date(core(), core()->paused_since_ms), wall_ms);
 }
 
+static const int64_t steps_ms[] = {-HOUR_MS, HOUR_MS};
+
+TEST(a_clock_that_is_set_in_a_measured_gap_changes_no_age, .rows = COUNT_OF(steps_ms))
+{
+    pass(HOUR_MS);
+    int64_t at_ms = core()->at_ms;
+    lose_leader(MINUTE_MS, false);
+    play.ahead_ms += steps_ms[_i];
+    lose_leader(MINUTE_MS, true);
+    ck_assert_int_eq(core()->wall_ms - real_time_date(core(), at_ms), 2 * MINUTE_MS + 2);
+}
+
 TEST(many_elections_understate_no_age_and_keep_the_long_gaps)
 {
     int64_t at_ms = core()->at_ms, wall_ms = core()->wall_ms;

@@ -59,25 +59,28 @@ TEST(the_time_without_a_leader_counts, .rows = COUNT_OF(gaps))
     expect_promotion(gaps[_i].is_promoted);
 }
 
+enum { NO_ADDRESS = 0, BRIEF_LEASE_MS = 3000, STOP_LEASE_MS = 300000 };
+
 static const struct {
     int64_t away_ms;
-    int32_t addresses;
-    bool is_kept, is_promoted;
-    uint32_t fence_timeout_ms;
-} absences[] = {{LONG_MS, 0, false, true, LONG_MS}, {2 * LONG_MS, 0, false, false, LONG_MS},
-                {RECENT_MS, 0, false, true, 0},     {LONG_MS, 0, false, false, 0},
-                {LONG_MS, 1, false, true, 0},       {LONG_MS, 1, true, false, 0}};
+    uint32_t lease_ms, fence_timeout_ms;
+    bool is_promoted;
+} absences[] = {{RECENT_MS, NO_ADDRESS, 0, true},     {LONG_MS, NO_ADDRESS, 0, false},
+                {LONG_MS, NO_ADDRESS, LONG_MS, true}, {2 * LONG_MS, NO_ADDRESS, LONG_MS, false},
+                {LONG_MS, BRIEF_LEASE_MS, 0, true},   {LONG_MS, STOP_LEASE_MS, 0, false},
+                {LONG_MS, WAIT_NEVER_MS, 0, false}};
 
-TEST(only_a_lease_ends_the_writes_of_a_primary_that_is_out_of_reach, .rows = COUNT_OF(absences))
+TEST(a_primary_that_is_out_of_reach_writes_until_clients_lose_it, .rows = COUNT_OF(absences))
 {
     teardown();
-    addresses = absences[_i].addresses;
+    addresses = absences[_i].lease_ms != NO_ADDRESS;
     setup();
     if (addresses > 0)
-        core_vip(b.core, 0)->is_kept = absences[_i].is_kept;
+        core_vip(b.core, 0)->wait_ms = absences[_i].lease_ms;
     web()->fencing = FENCING_REQUIRED;
     bench_reach(&b, "n1", false);
-    bench_wait(&b, absences[_i].away_ms);
+    for (int64_t ms = 0; ms < absences[_i].away_ms; ms += 1000)
+        bench_wait(&b, 1000);
     core_node(b.core, 0)->fence_timeout_ms = absences[_i].fence_timeout_ms;
     bench_ask(&b, VERB_FENCED, "", "n1");
     expect_promotion(absences[_i].is_promoted);

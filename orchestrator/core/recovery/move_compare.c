@@ -30,16 +30,12 @@ void move_compare_reset(struct core *core, int32_t service)
         r->is_confirmed = r->is_answered = false;
 }
 
-/* Clients lose a leased address soon after the controllers have lost its holder. Without one, a
- * primary may go on taking writes although its node and its checks do not answer. */
+/* A primary can go on taking writes although its node and its checks do not answer. */
 static bool may_have_served_unseen(const struct core *core, const struct replication *r,
                                    const struct service *s)
 {
-    bool is_leased = s->vips != NONE;
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        is_leased &= !core_vip(core, i)->is_kept;
     const struct node *node = core_node_of(core, s->from);
-    return core->rules >= RULES_REAL_TIME && !is_leased &&
+    return core->rules >= RULES_REAL_TIME &&
            (node_is_unreachable(node) || node->reach_since_ms > r->seen_ms);
 }
 
@@ -63,8 +59,11 @@ static int64_t find_end_of_writes(const struct core *core, const struct replicat
     if (node_is_unreachable(node) && node->reach_since_ms < failed_ms)
         failed_ms = node->reach_since_ms;
     bool is_unseen = may_have_served_unseen(core, r, s);
-    if (is_unseen && failed_ms < s->since_ms - accepted_wait_ms(core, s))
-        failed_ms = s->since_ms - accepted_wait_ms(core, s);
+    int64_t served_ms = s->since_ms - accepted_wait_ms(core, s);
+    if (r->cut_off_ms != 0 && r->cut_off_ms < served_ms)
+        served_ms = r->cut_off_ms;
+    if (is_unseen && failed_ms < served_ms)
+        failed_ms = served_ms;
     /* It has been a standby since its boot. What it wrote unseen before that may still be on its
      * disk, unless its position shows otherwise. */
     if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&

@@ -40,6 +40,7 @@ struct replication { /* of one service; ordered by service */
         struct instant reading; /* the same for replication_reading_age; zero: not recorded */
         int64_t away_ms;        /* when its node first became unreachable after a reading */
         uint64_t away_boot;     /* its boot at that time */
+        int64_t cut_off_ms;     /* since when its clients certainly cannot reach it; 0: They may. */
         bool is_undated;        /* `seen` may be from its previous time as the primary */
         bool is_outdated;       /* that was long before it failed */
         struct position floor;  /* it was promoted there, or began to wait for more standbys */

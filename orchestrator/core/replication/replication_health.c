@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -100,12 +101,40 @@ static void note_absence(const struct core *core, struct replication *r)
     r->away_boot = core_node_of(core, active)->boot;
 }
 
+/* Clients lose the primary with its last address, or with the armed lease of its role. Promises and
+ * the long leases of a stop can keep either for long after the controllers have lost its node. */
+static void note_cut_off(const struct core *core, struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    int32_t primary = replication_primary(core, r);
+    bool has_address = false, has_any = false, has_role = false, is_stopped = false;
+    if (core->rules < RULES_REAL_TIME || primary == NONE)
+        return;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
+        const struct vip *vip = core_vip(core, i);
+        bool is_its = vip->holder == core_member(core, primary)->node;
+        bool is_held = is_its && core->at_ms < vip_expiry_ms(core, vip);
+        if (vip->role_grace_ms == 0) {
+            has_any |= vip->phase != VIP_UNUSED;
+            has_address |= is_held;
+        } else {
+            has_role = is_held;
+            is_stopped = is_its && !is_held && vip->role.arming >= ARMING_DONE;
+        }
+    }
+    if (is_stopped || (has_any && !has_address))
+        r->cut_off_ms = r->cut_off_ms == 0 ? core->at_ms : r->cut_off_ms;
+    else if (s->fencing != FENCING_LEASE || has_role || r->cut_off_ms < r->seen_ms)
+        r->cut_off_ms = 0;
+}
+
 int64_t replication_watch(struct core *core, int32_t service)
 {
     struct replication *r = replication_of(core, service);
     if (r == NULL || core->rules < RULES_DATA)
         return NEVER_MS;
     note_absence(core, r);
+    note_cut_off(core, r);
     bool has_no_writes = shows_no_writes(core, r);
     if (!has_no_writes ||
         (is_first_rejoin_open(core, r) && !replication_takes_no_writes(core, service))) {
