@@ -43,7 +43,8 @@ void whole_check_reset(struct whole_check *check);
 /* An entry is about to be handed on (its bytes); it was; a journal row came of it. */
 void whole_check_entry(struct whole *whole, uint64_t index, uint64_t term,
                        const struct whole_blob *bytes);
-void whole_check_applied(struct whole_controller *controller, uint64_t index, uint64_t chain);
+void whole_check_applied(struct whole_controller *controller, uint64_t index, uint64_t chain,
+                         bool is_snapshot);
 void whole_check_row(struct whole_controller *controller, const struct journal_row *row);
 void whole_check_named(struct whole_controller *controller, const struct journal_row *row);
 void whole_check_began(struct whole_controller *controller); /* its quorum process */
