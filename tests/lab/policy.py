@@ -128,7 +128,10 @@ def a_policy_is_applied_on_all_and_taken_back(lab):
           f"{status} {answer}")
     status, answer = post(forgotten, "/api/v1/config/apply", {"digest": seen, "replaces": seen})
     claim(status == 409 and "has changed since" in answer["error"]["message"], f"{status} {answer}")
-    edit(forgotten, ('"10.77.0.11"', '"10.77.0.19"'))
+    status, answer = post(forgotten, "/api/v1/config/apply",
+                          {"digest": digest, "replaces": other.json("config", "history")["digest"]})
+    claim(status == 409 and "would revert services.web.hold_down" in answer["error"]["message"], f"{status} {answer}")
+    edit(forgotten, ('"10.77.0.11"', '"10.77.0.19"'), ('"62s"', '"61s"'))
     done = forgotten.ctl("config", "diff", check=False)
     claim(done.returncode == 1 and "it would be rejected: node 'n1'" in done.stderr, f"{done}")
     done = forgotten.ctl("config", "apply", "--yes", check=False)
@@ -145,7 +148,7 @@ def a_policy_is_applied_on_all_and_taken_back(lab):
     claim(histories(cluster)[0][-1][2] == f"back to {first}: services.web.hold_down",
           f"{histories(cluster)[0]}")
     claim(differs(other), "its file is not what was rolled back to")
-    edit(forgotten, ('"10.77.0.19"', '"10.77.0.11"'), ('hold_down = "62s"; ', ""))
+    edit(forgotten, ('"10.77.0.19"', '"10.77.0.11"'), ('hold_down = "61s"; ', ""))
     reload(forgotten)
     stays_in_force(cluster, third, cluster.leader().journal()[-1]["index"])
     claim(not differs(forgotten), "its file is what was rolled back to")

@@ -324,8 +324,11 @@ static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *off
     const struct undone_search search = {&q->offers.policy->bytes, file_base_find(q), may_undo,
                                          &file};
     char changes[UNDONE_TEXT_SIZE];
+    /* An offer that was compared with another policy is refused for that reason. */
+    bool is_stale =
+        offer->replaces[0] != '\0' && strcmp(offer->replaces, q->machine.policy_digest) != 0;
     const struct past_policy *undone =
-        offer->overwrite ? NULL : undone_changes_find(&q->machine, &search, changes);
+        offer->overwrite || is_stale ? NULL : undone_changes_find(&q->machine, &search, changes);
     if (undone == NULL)
         return false;
     if (undone - q->machine.history.policies <= search.base)
