@@ -78,6 +78,9 @@ static inline bool silence_recurs(const struct silence *silence)
 /* Returns its period; of one that recurs, the current or next one. */
 struct occurrence silence_period(const struct silence *silence, int64_t wall_ms);
 
+/* Is that period yet to begin? One that began with its request has begun, whatever a clock says. */
+bool silence_is_upcoming(const struct silence *silence, int64_t wall_ms);
+
 /* Such a silence is kept for a while if the clock may be wrong. Views leave it out. */
 static inline bool silence_has_expired(const struct silence *silence, int64_t wall_ms)
 {

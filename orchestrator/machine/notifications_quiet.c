@@ -225,6 +225,12 @@ struct occurrence silence_period(const struct silence *silence, int64_t wall_ms)
     return next;
 }
 
+bool silence_is_upcoming(const struct silence *silence, int64_t wall_ms)
+{
+    bool is_planned = silence_recurs(silence) || silence->from_wall_ms != silence->since_wall_ms;
+    return is_planned && silence_period(silence, wall_ms).from_ms > wall_ms;
+}
+
 /* A downtime whose start had passed began with its request. */
 static bool has_start(const struct silence *silence, int64_t start_ms)
 {
@@ -249,7 +255,8 @@ bool silence_is_meant(const struct silence *silence, const Ephor__SilenceRequest
 static bool is_current(const struct silence *silence, int64_t wall_ms)
 {
     struct occurrence period = silence_period(silence, wall_ms);
-    return period.from_ms <= wall_ms && (period.until_ms == 0 || wall_ms < period.until_ms);
+    return !silence_is_upcoming(silence, wall_ms) &&
+           (period.until_ms == 0 || wall_ms < period.until_ms);
 }
 
 /* Does what is said about `about` hold for the object, too? */

@@ -224,6 +224,15 @@ TEST(an_acknowledged_problem_is_not_new_after_an_election, .rows = COUNT_OF(rule
     ck_assert_uint_eq(count_unhandled(), left);
 }
 
+TEST(nor_after_the_clock_is_set_back, .rows = COUNT_OF(rules))
+{
+    core()->rules = rules[_i];
+    uint32_t left = acknowledge_a_failure();
+    play.ahead_ms -= 10 * (int64_t)MINUTE_MS;
+    lose_leader(20000, true);
+    ck_assert_uint_eq(count_unhandled(), left);
+}
+
 TEST(nor_after_restarts)
 {
     uint32_t left = acknowledge_a_failure();

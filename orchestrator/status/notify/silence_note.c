@@ -50,7 +50,7 @@ const char *notifications_describe(const struct view *view, const struct silence
 {
     char minute[LOCALE_TIME_SIZE], from[TEXT_SIZE] = "", until[TEXT_SIZE];
     struct occurrence period = silence_period(silence, view->now_wall_ms);
-    if (period.from_ms > view->now_wall_ms)
+    if (silence_is_upcoming(silence, view->now_wall_ms))
         text_format(from, sizeof(from), _(" from %s"), write_minute(minute, period.from_ms));
     if (silence_recurs(silence))
         text_format(until, sizeof(until), _(" until %s, recurring %s (%s)"),
