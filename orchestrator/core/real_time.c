@@ -83,6 +83,12 @@ struct age age_of_entry(const struct core *core, int64_t at_ms)
     return age_of_instant(core, (struct instant){at_ms, 0}, core->at_ms);
 }
 
+struct instant instant_of_age(const struct core *core, struct age age)
+{
+    int64_t ms = age_may_exceed(age, TIME_MAX_MS) ? TIME_MAX_MS : age.ms;
+    return (struct instant){core->at_ms, ms > 0 ? ms : 0};
+}
+
 const char *age_text(struct age age, char text[32])
 {
     return age.is_known ? text_from_age(text, 32, age.ms) : _("an unknown time");

@@ -52,6 +52,9 @@ void real_time_bring_closer(int64_t *until_ms, int64_t by_ms);
 struct age age_of_entry(const struct core *core, int64_t at_ms);
 struct age age_of_instant(const struct core *core, struct instant instant, int64_t until_ms);
 
+/* Returns an instant that has this age now. It is ancient if the age is unknown. */
+struct instant instant_of_age(const struct core *core, struct age age);
+
 static inline bool age_may_exceed(struct age age, int64_t limit_ms)
 {
     return !age.is_known || age.ms > limit_ms;

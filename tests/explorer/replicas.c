@@ -111,7 +111,7 @@ void replicas_form(struct core *core, int64_t now_ms)
         return;
     int64_t shift_ms = WORLD_START_MS - now_ms;
     r->seen_ms = WORLD_START_MS;
-    r->reading = (struct instant){0};
+    r->reading = r->serving = (struct instant){0};
     r->cut_off_ms = 0;
     r->promoted_ms = 0;
     if (r->no_writes_ms != 0)

@@ -61,6 +61,24 @@ TEST(the_time_without_a_leader_counts, .rows = COUNT_OF(gaps))
 
 enum { NO_ADDRESS = 0, BRIEF_LEASE_MS = 3000, STOP_LEASE_MS = 300000 };
 
+static void pass(int64_t ms)
+{
+    for (; ms > 0; ms -= 1000)
+        bench_wait(&b, 1000);
+}
+
+static void fail_unseen(void)
+{
+    bench_reach(&b, "n1", false);
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+}
+
+static void confirm_fence(uint32_t timeout_ms)
+{
+    core_node(b.core, 0)->fence_timeout_ms = timeout_ms;
+    bench_ask(&b, VERB_FENCED, "", "n1");
+}
+
 static const struct {
     int64_t away_ms;
     uint32_t lease_ms, fence_timeout_ms;
@@ -78,12 +96,46 @@ TEST(a_primary_that_is_out_of_reach_writes_until_clients_lose_it, .rows = COUNT_
     if (addresses > 0)
         core_vip(b.core, 0)->wait_ms = absences[_i].lease_ms;
     web()->fencing = FENCING_REQUIRED;
-    bench_reach(&b, "n1", false);
-    for (int64_t ms = 0; ms < absences[_i].away_ms; ms += 1000)
-        bench_wait(&b, 1000);
-    core_node(b.core, 0)->fence_timeout_ms = absences[_i].fence_timeout_ms;
-    bench_ask(&b, VERB_FENCED, "", "n1");
+    fail_unseen();
+    pass(absences[_i].away_ms);
+    confirm_fence(absences[_i].fence_timeout_ms);
     expect_promotion(absences[_i].is_promoted);
+}
+
+enum { WHILE_IT_WORKED, WITHOUT_A_LEADER };
+
+TEST(only_the_waits_of_the_policy_are_accepted, .rows = 2)
+{
+    teardown();
+    addresses = 0;
+    setup();
+    web()->fencing = FENCING_REQUIRED;
+    bench_reach(&b, "n1", false);
+    pass(_i == WHILE_IT_WORKED ? LONG_MS : 0);
+    fail_unseen();
+    if (_i == WITHOUT_A_LEADER)
+        lose_leader((struct age){LONG_MS, true});
+    pass(1000);
+    confirm_fence(2 * LONG_MS);
+    expect_promotion(false);
+}
+
+TEST(only_the_time_with_its_address_counts, .rows = 2)
+{
+    teardown();
+    addresses = 1;
+    setup();
+    web()->fencing = FENCING_REQUIRED;
+    core_vip(b.core, 0)->wait_ms = BRIEF_LEASE_MS;
+    bench_reach(&b, "n1", false);
+    pass(LONG_MS);
+    bench_reach(&b, "n1", true);
+    report_own_reading("primary 100", LONG_MS);
+    pass(_i == 0 ? RECENT_MS : LONG_MS);
+    fail_unseen();
+    pass(LONG_MS);
+    confirm_fence(0);
+    expect_promotion(_i == 0);
 }
 
 TEST(a_failed_promotion_of_the_old_primary_is_no_reading)

@@ -39,45 +39,55 @@ static bool may_have_served_unseen(const struct core *core, const struct replica
            (node_is_unreachable(node) || node->reach_since_ms > r->seen_ms);
 }
 
-/* The policy lets the old primary run for so long, and thus accepts what it writes meanwhile. */
-static int64_t accepted_wait_ms(const struct core *core, const struct service *s)
-{
-    int64_t site_ms = core->sites.count > 0 ? service_settings(s)->site_wait_ms : 0;
-    uint32_t fence_ms = core_node_of(core, s->from)->fence_timeout_ms;
-    return site_ms + (fence_ms > 0 ? (int64_t)core->fence_after_ms + fence_ms : 0);
-}
-
-/* Returns the core time up to which the old primary's writes count against the age of a reading. */
-static int64_t find_end_of_writes(const struct core *core, const struct replication *r,
-                                  const struct service *s)
+/* After a failure, the policy lets the old primary run on while Ephor waits for its site and its
+ * fence, and thus accepts what it writes meanwhile. Returns how much of that came before its
+ * clients lost it. */
+static int64_t accepted_wait_ms(const struct core *core, const struct replication *r,
+                                const struct service *s)
 {
     const struct member *m = core_member(core, s->from);
     const struct node *node = core_node_of(core, s->from);
-    int64_t failed_ms = s->since_ms;
-    if (m->verdict == STATE_CRITICAL && m->since_ms < failed_ms)
-        failed_ms = m->since_ms;
-    if (node_is_unreachable(node) && node->reach_since_ms < failed_ms)
-        failed_ms = node->reach_since_ms;
+    int64_t allowed_ms = site_is_other(core, s->target) ? service_settings(s)->site_wait_ms : 0;
+    if (node->fence_timeout_ms > 0)
+        allowed_ms += (int64_t)core->fence_after_ms + node->fence_timeout_ms;
+    int64_t from_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
+    int64_t until_ms =
+        r->cut_off_ms != 0 && r->cut_off_ms < s->since_ms ? r->cut_off_ms : s->since_ms;
+    if (m->verdict == STATE_OK || m->verdict == STATE_WARNING || until_ms < from_ms)
+        return 0;
+    return until_ms - from_ms < allowed_ms ? until_ms - from_ms : allowed_ms;
+}
+
+/* For how long after its last reading may the old primary have taken writes? */
+static struct age count_unread_time(const struct core *core, const struct replication *r,
+                                    const struct service *s)
+{
+    const struct member *m = core_member(core, s->from);
+    const struct node *node = core_node_of(core, s->from);
     bool is_unseen = may_have_served_unseen(core, r, s);
-    int64_t served_ms = s->since_ms - accepted_wait_ms(core, s);
-    if (r->cut_off_ms != 0 && r->cut_off_ms < served_ms)
-        served_ms = r->cut_off_ms;
-    if (is_unseen && failed_ms < served_ms)
-        failed_ms = served_ms;
+    int64_t end_ms = s->since_ms;
+    if (!is_unseen && m->verdict == STATE_CRITICAL && m->since_ms < end_ms)
+        end_ms = m->since_ms;
+    if (!is_unseen && node_is_unreachable(node) && node->reach_since_ms < end_ms)
+        end_ms = node->reach_since_ms;
     /* It has been a standby since its boot. What it wrote unseen before that may still be on its
      * disk, unless its position shows otherwise. */
-    if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < failed_ms &&
+    if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < end_ms &&
         r->away_boot != node->boot &&
         (!is_unseen || replication_replica(core, r, s->from)->position.is_known))
-        failed_ms = r->away_ms;
-    return failed_ms;
+        return replication_reading_age(core, r, r->away_ms);
+    if (!is_unseen)
+        return replication_reading_age(core, r, end_ms);
+    struct age age = replication_served_age(core, r, end_ms);
+    age.ms -= accepted_wait_ms(core, r, s);
+    return age;
 }
 
 /* If the primary was last seen long before it failed, it may have written any amount since. */
 static bool is_outdated(const struct core *core, const struct replication *r,
                         const struct service *s)
 {
-    return age_may_exceed(replication_reading_age(core, r, find_end_of_writes(core, r, s)),
+    return age_may_exceed(count_unread_time(core, r, s),
                           (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
 }
 

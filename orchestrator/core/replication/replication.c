@@ -159,19 +159,28 @@ static struct instant reading_of(const struct replication *r)
     return r->reading.at_ms != 0 ? r->reading : (struct instant){r->seen_ms, 0};
 }
 
-/* The primary had its last known position so long before the present entry. */
+static struct instant serving_of(const struct replication *r)
+{
+    return r->serving.at_ms != 0 ? r->serving : reading_of(r);
+}
+
+/* The primary had its last known position so long before the present entry. It may be known
+ * already that it has served for less than that time. */
 static void date_reading(const struct core *core, struct replication *r, int64_t age_ms)
 {
-    if (core->rules >= RULES_REAL_TIME)
-        r->reading = (struct instant){core->at_ms, age_ms};
+    if (core->rules < RULES_REAL_TIME)
+        return;
+    bool is_better = age_may_exceed(replication_served_age(core, r, core->at_ms), age_ms);
+    r->serving = is_better ? (struct instant){core->at_ms, age_ms} : serving_of(r);
+    r->reading = (struct instant){core->at_ms, age_ms};
 }
 
 static void set_seen(const struct core *core, struct replication *r, const struct position *p,
-                     int64_t read_ms)
+                     int64_t read_ms, int64_t age_ms)
 {
     r->seen = *p;
     r->seen_ms = read_ms;
-    date_reading(core, r, core->at_ms - read_ms);
+    date_reading(core, r, age_ms);
     r->is_outdated = r->is_undated = false;
 }
 
@@ -217,8 +226,7 @@ static void store_seen(const struct core *core, struct replication *r,
     note_reading(core, r, &written, read_ms, effects);
     if (r->seen.is_known && position_missing(&written, &r->seen) > 0)
         return;
-    set_seen(core, r, &written, read_ms);
-    date_reading(core, r, report->written_age_ms);
+    set_seen(core, r, &written, read_ms, report->written_age_ms);
     r->is_undated = is_undated;
 }
 
@@ -241,7 +249,7 @@ static void review_undated(const struct core *core, struct replication *r,
                 "%s lacks %s of a position that was read before this leader's election; that is "
                 "taken for one from before its promotion",
                 core_node_of(core, s->active)->name, position_amount(now->unit, missing, amount));
-    set_seen(core, r, now, read_ms);
+    set_seen(core, r, now, read_ms, core->at_ms - read_ms);
 }
 
 static void forget_errant(const struct core *core, const struct replication *r)
@@ -268,7 +276,7 @@ static void note_loss(const struct core *core, struct replication *r, const stru
                 core_node_of(core, r->primary - 1)->name, amount);
     if (!r->lost.is_known)
         r->lost = r->seen;
-    set_seen(core, r, now, read_ms);
+    set_seen(core, r, now, read_ms, core->at_ms - read_ms);
     forget_errant(core, r);
 }
 
@@ -449,6 +457,14 @@ struct age replication_reading_age(const struct core *core, const struct replica
                                    int64_t until_ms)
 {
     return age_of_instant(core, reading_of(r), until_ms);
+}
+
+struct age replication_served_age(const struct core *core, const struct replication *r,
+                                  int64_t until_ms)
+{
+    if (r->cut_off_ms != 0 && r->cut_off_ms < until_ms)
+        until_ms = r->cut_off_ms;
+    return age_of_instant(core, serving_of(r), until_ms);
 }
 
 int32_t replication_count_copies(const struct replication *r)

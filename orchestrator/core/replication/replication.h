@@ -40,6 +40,7 @@ struct replication { /* of one service; ordered by service */
         struct instant reading; /* the same for replication_reading_age; zero: not recorded */
         int64_t away_ms;        /* when its node first became unreachable after a reading */
         uint64_t away_boot;     /* its boot at that time */
+        struct instant serving; /* `reading`, less the times in which clients had lost it */
         int64_t cut_off_ms;     /* since when its clients certainly cannot reach it; 0: They may. */
         bool is_undated;        /* `seen` may be from its previous time as the primary */
         bool is_outdated;       /* that was long before it failed */
@@ -85,6 +86,10 @@ int32_t replication_primary(const struct core *core, const struct replication *r
 /* How old is the primary's last known position at this core time? */
 struct age replication_reading_age(const struct core *core, const struct replication *r,
                                    int64_t until_ms);
+
+/* For how much of that time may it have served clients? */
+struct age replication_served_age(const struct core *core, const struct replication *r,
+                                  int64_t until_ms);
 
 /* So many standbys are known to have each write that the primary has acknowledged. */
 int32_t replication_count_copies(const struct replication *r);

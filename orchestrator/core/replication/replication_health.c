@@ -101,6 +101,12 @@ static void note_absence(const struct core *core, struct replication *r)
     r->away_boot = core_node_of(core, active)->boot;
 }
 
+static void end_cut_off(const struct core *core, struct replication *r)
+{
+    r->serving = instant_of_age(core, replication_served_age(core, r, core->at_ms));
+    r->cut_off_ms = 0;
+}
+
 /* Clients lose the primary with its last address, or with the armed lease of its role. Promises and
  * the long leases of a stop can keep either for long after the controllers have lost its node. */
 static void note_cut_off(const struct core *core, struct replication *r)
@@ -124,8 +130,9 @@ static void note_cut_off(const struct core *core, struct replication *r)
     }
     if (is_stopped || (has_any && !has_address))
         r->cut_off_ms = r->cut_off_ms == 0 ? core->at_ms : r->cut_off_ms;
-    else if (s->fencing != FENCING_LEASE || has_role || r->cut_off_ms < r->seen_ms)
-        r->cut_off_ms = 0;
+    else if (r->cut_off_ms != 0 &&
+             (s->fencing != FENCING_LEASE || has_role || r->cut_off_ms < r->seen_ms))
+        end_cut_off(core, r);
 }
 
 int64_t replication_watch(struct core *core, int32_t service)

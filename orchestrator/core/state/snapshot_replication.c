@@ -41,6 +41,8 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
     if (v->version >= VERSION_REAL_TIME) {
         visit_time(v, &r->reading.at_ms);
         visit_time(v, &r->reading.before_ms);
+        visit_time(v, &r->serving.at_ms);
+        visit_time(v, &r->serving.before_ms);
         visit_time(v, &r->cut_off_ms);
     }
     if (v->version >= VERSION_HEALTH)
