@@ -88,6 +88,28 @@ static double all_say(struct bench *b, const char *what, Ephor__State state, Eph
     return fact_us;
 }
 
+/* As in a real cluster, the seats are known and the newest rules apply. */
+static void take_seat(struct bench *b)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Seat seat = EPHOR__SEAT__INIT, *seats = &seat;
+    Ephor__ControllerList list = EPHOR__CONTROLLER_LIST__INIT;
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    seat.seat = presence.controller = 1;
+    seat.name = (char *)(uintptr_t)"c1";
+    seat.looks = seat.votes = presence.there = true;
+    list.seats = &seats;
+    list.n_seats = 1;
+    fact.body_case = EPHOR__FACT__BODY_CONTROLLER_LIST;
+    fact.controller_list = &list;
+    apply(b, &fact);
+    presence.run = 1;
+    presence.rules = core_rules_max;
+    fact.body_case = EPHOR__FACT__BODY_PRESENCE;
+    fact.presence = &presence;
+    apply(b, &fact);
+}
+
 static void open_with(struct bench *b, const Ephor__Policy *policy)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
@@ -107,6 +129,7 @@ static void open_with(struct bench *b, const Ephor__Policy *policy)
     fact.body_case = EPHOR__FACT__BODY_LEADER;
     fact.leader = &leader;
     apply(b, &fact);
+    take_seat(b);
     reach.reachable = true;
     fact.body_case = EPHOR__FACT__BODY_REACH;
     fact.reach = &reach;
@@ -123,7 +146,7 @@ static void measure(size_t services)
     b = (struct bench){.at_ms = 1000, .checks = (uint32_t)policy->n_checks};
     machine_init(&b.machine);
     open_with(&b, policy);
-    printf("%zu services, %u checks:\n", services, b.checks);
+    printf("%zu services, %u checks, rules %u:\n", services, b.checks, b.machine.core->rules);
     all_say(&b, "first looked at", EPHOR__STATE__STATE_OK, EPHOR__CAUSE__CAUSE_NONE);
     all_say(&b, "well as before", EPHOR__STATE__STATE_OK, EPHOR__CAUSE__CAUSE_NONE);
     result_add(all_say(&b, "refused, one by one", EPHOR__STATE__STATE_CRITICAL,
