@@ -35,7 +35,7 @@ void simulation_positions(struct core *core, int32_t service, simulation_answers
     }
     if (ledger_goal(s).origin != NONE && !r->is_outdated) {
         r->seen_ms = core->at_ms;
-        r->reading = (struct instant){core->at_ms, 0};
+        r->reading = r->serving = (struct instant){core->at_ms, 0};
     }
     r->is_reported = r->is_answered = true;
     stale_service(core, service);

@@ -173,7 +173,7 @@ static const struct {
 static void compare_after(int row)
 {
     r->seen_ms = web()->since_ms - readings[row].moved_ms;
-    r->reading = (struct instant){r->seen_ms, 0};
+    r->reading = r->serving = (struct instant){r->seen_ms, 0};
     core_member(b.core, 0)->verdict = readings[row].verdict;
     core_member(b.core, 0)->since_ms = r->seen_ms + readings[row].verdict_ms;
     core_node(b.core, 0)->reach = readings[row].reach;
