@@ -5,6 +5,8 @@
 #ifndef CORE_REAL_TIME_H
 #define CORE_REAL_TIME_H
 
+#include "orchestrator/core/limits.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -32,13 +34,19 @@ struct time_gap {      /* Core time stood still between two leaders. */
     struct age length;
 };
 
+struct clock_reading { /* The monotonic clock of a controller showed at least this at an entry. */
+    uint64_t clock;    /* identifies that clock; 0: There is no reading. */
+    int64_t mono_ms, at_ms;
+};
+
 struct time_gaps {
     struct time_gap list[GAPS_MAX]; /* The oldest comes first. */
     uint32_t count;
     uint64_t term; /* The gap before this term is the last one. */
     /* With these, its leader can measure the next gap even after a restart of its process. */
-    uint64_t clock;          /* identifies its monotonic clock; 0: unknown */
-    int64_t clock_offset_ms; /* That was so far ahead of core time. */
+    uint64_t clock;                                 /* identifies its monotonic clock; 0: unknown */
+    int64_t clock_offset_ms;                        /* That was so far ahead of core time. */
+    struct clock_reading readings[CONTROLLERS_MAX]; /* With these, the other seats can. */
 };
 
 /* Call it before the first entry of a term. What is paused or excused for a time ends that much

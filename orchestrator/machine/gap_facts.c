@@ -57,15 +57,32 @@ static void take_list(struct core *core, const Ephor__Presence *presence)
     }
 }
 
+static void take_reading(struct core *core, const Ephor__Presence *presence, int64_t at_ms)
+{
+    if (presence->clock == 0 || !is_time(presence->clock_ms) || !is_time(at_ms))
+        return;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        struct clock_reading *reading = &core->gaps.readings[seat - 1];
+        if (seat == presence->controller)
+            *reading = (struct clock_reading){presence->clock, presence->clock_ms, at_ms};
+        else if (reading->clock == presence->clock) /* Its controller has changed its seat. */
+            *reading = (struct clock_reading){.clock = 0};
+    }
+}
+
 void gap_facts_end_entry(struct machine *machine, uint32_t rules, const Ephor__Fact *fact)
 {
     struct core *core = machine->core;
     if (core == NULL)
         return;
+    const Ephor__Presence *presence =
+        fact != NULL && fact->body_case == EPHOR__FACT__BODY_PRESENCE ? fact->presence : NULL;
     if (rules == 0)
         begin_term(&core->gaps, machine->term, gap_of(fact));
     else if (rules < RULES_REAL_TIME && core->rules >= RULES_REAL_TIME)
-        take_list(core, fact->body_case == EPHOR__FACT__BODY_PRESENCE ? fact->presence : NULL);
+        take_list(core, presence);
+    if (presence != NULL && core->rules >= RULES_REAL_TIME)
+        take_reading(core, presence, fact->at_ms);
 }
 
 bool gap_facts_need_list(const struct core *core, uint32_t supported_rules)

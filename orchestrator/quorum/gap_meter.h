@@ -27,6 +27,11 @@ void gap_meter_note_own(struct gap_meter *meter, int64_t at_ms, int64_t mono_ms)
 /* The entry of this core time has been applied at `mono_ms`. */
 void gap_meter_note_entry(struct gap_meter *meter, int64_t at_ms, int64_t mono_ms);
 
+/* The log keeps a reading of each clock, because a restart loses the meter. Is that of this one
+ * missing, or so old that drift would blur it? */
+bool gap_meter_needs_reading(const struct gap_meter *meter, const struct core *core,
+                             int64_t mono_ms);
+
 /* Returns the time since the last step of the core, which may be NULL. */
 struct age gap_meter_read(const struct gap_meter *meter, const struct core *core, int64_t mono_ms,
                           int64_t wall_ms);

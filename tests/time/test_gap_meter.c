@@ -81,6 +81,26 @@ TEST(a_leader_knows_its_clock_again_until_its_machine_reboots, .rows = COUNT_OF(
                restarts[_i].is_known);
 }
 
+TEST(so_does_a_follower_by_its_reading_in_the_log, .rows = COUNT_OF(restarts))
+{
+    core.gaps.readings[2] = (struct clock_reading){meter.clock, MONO_MS - 60000, AT_MS - 60000};
+    gap_meter_init(&meter, restarts[_i].boot, restarts[_i].controller);
+    expect_gap(MONO_MS + 3000, WALL_MS + 8000, restarts[_i].is_known ? 3000 + 60 : 8000,
+               restarts[_i].is_known);
+}
+
+TEST(a_reading_is_renewed_each_hour_if_the_rules_keep_it)
+{
+    ck_assert(!gap_meter_needs_reading(&meter, &core, MONO_MS));
+    core.rules = RULES_REAL_TIME;
+    ck_assert(gap_meter_needs_reading(&meter, &core, MONO_MS));
+    core.gaps.readings[0] = (struct clock_reading){meter.clock, MONO_MS, AT_MS};
+    ck_assert(!gap_meter_needs_reading(&meter, &core, MONO_MS + 3599999));
+    ck_assert(gap_meter_needs_reading(&meter, &core, MONO_MS + 3600000));
+    gap_meter_init(&meter, "", 1);
+    ck_assert(!gap_meter_needs_reading(&meter, &core, MONO_MS));
+}
+
 TEST(a_snapshot_may_be_of_another_history)
 {
     gap_meter_note_own(&meter, AT_MS, MONO_MS);

@@ -12,6 +12,11 @@ static void visit_gaps(struct visit *v, struct time_gaps *gaps)
     visit_u64(v, &gaps->term);
     visit_u64(v, &gaps->clock);
     visit_offset(v, &gaps->clock_offset_ms);
+    for (int i = 0; i < CONTROLLERS_MAX; i++) {
+        visit_u64(v, &gaps->readings[i].clock);
+        visit_time(v, &gaps->readings[i].mono_ms);
+        visit_time(v, &gaps->readings[i].at_ms);
+    }
     visit_u32(v, &gaps->count);
     if (gaps->count > GAPS_MAX) {
         gaps->count = 0;

@@ -123,6 +123,7 @@ static void report_own(struct quorum *q)
     Ephor__Presence presence = EPHOR__PRESENCE__INIT;
     bool is_told = c->presence == PRESENCE_THERE && c->run == q->proposals.run &&
                    c->rules == core_rules_max && c->file == file && !has_resolver_news(q, c) &&
+                   !gap_meter_needs_reading(&q->gap_meter, q->machine.core, now_mono_ms()) &&
                    (q->machine.core->rules < RULES_SAFE || c->fresh_ms == q->fresh_ms) &&
                    (q->machine.core->rules < RULES_STOP_LEASE ||
                     (c->is_stopping == q->stop.has_begun && c->stop_lease_ms == q->stop.lease_ms));
@@ -140,6 +141,8 @@ static void report_own(struct quorum *q)
     presence.fresh_ms = (uint32_t)q->fresh_ms;
     presence.stopping = q->stop.has_begun;
     presence.stop_lease_ms = q->stop.lease_ms;
+    presence.clock = q->gap_meter.clock;
+    presence.clock_ms = now_mono_ms();
     presence.led_until_wall_ms = q->presence.led_until_wall_ms;
     presence.text = (char *)(uintptr_t)(file != 0 && file != q->machine.core->policy_file
                                             ? "its file differs from the active policy"
