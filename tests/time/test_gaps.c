@@ -2,6 +2,7 @@
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/machine/gap_facts.h"
+#include "orchestrator/status/notify/notify_problems.h"
 #include "orchestrator/status/view/findings.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/view_fixture.h"
@@ -179,7 +180,7 @@ static uint32_t count_unhandled(void)
 }
 
 /* Returns how many problems are left. */
-static uint32_t acknowledge_a_failure(void)
+static uint32_t acknowledge_a_failure(int64_t for_ms)
 {
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__SilenceRequest ack = EPHOR__SILENCE_REQUEST__INIT;
@@ -188,6 +189,7 @@ static uint32_t acknowledge_a_failure(void)
     uint32_t before = count_unhandled();
     ack.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     ack.object = (char *)(uintptr_t)"web/n2";
+    ack.for_ms = for_ms;
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
     fact.silence_request = &ack;
     play.at_ms += 1000;
@@ -219,7 +221,7 @@ static void restart_controller(void)
 TEST(an_acknowledged_problem_is_not_new_after_an_election, .rows = COUNT_OF(rules))
 {
     core()->rules = rules[_i];
-    uint32_t left = acknowledge_a_failure();
+    uint32_t left = acknowledge_a_failure(0);
     lose_leader(20000, false);
     ck_assert_uint_eq(count_unhandled(), left);
 }
@@ -227,7 +229,7 @@ TEST(an_acknowledged_problem_is_not_new_after_an_election, .rows = COUNT_OF(rule
 TEST(nor_after_the_clock_is_set_back, .rows = COUNT_OF(rules))
 {
     core()->rules = rules[_i];
-    uint32_t left = acknowledge_a_failure();
+    uint32_t left = acknowledge_a_failure(0);
     play.ahead_ms -= 10 * (int64_t)MINUTE_MS;
     lose_leader(20000, true);
     ck_assert_uint_eq(count_unhandled(), left);
@@ -235,12 +237,36 @@ TEST(nor_after_the_clock_is_set_back, .rows = COUNT_OF(rules))
 
 TEST(nor_after_restarts)
 {
-    uint32_t left = acknowledge_a_failure();
+    uint32_t left = acknowledge_a_failure(0);
     for (int i = 0; i < 2; i++) {
         restart_controller();
         play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
         ck_assert_uint_eq(count_unhandled(), left);
     }
+}
+
+/* Returns how many problems have lost their acknowledgement since the look `before`. */
+static uint32_t look(struct notify_problems *problems, const struct notify_problems *before)
+{
+    struct view view;
+    uint32_t count = 0;
+    ck_assert_int_eq(view_init(&view, &play.feed, play.feed.machine.wall_ms), ERR_OK);
+    ck_assert(notify_problems_init(problems, &view, before));
+    for (uint32_t i = 0; i < problems->count; i++)
+        count += problems->list[i].unacked_wall_ms == play.feed.machine.wall_ms;
+    view_close(&view);
+    return count;
+}
+
+TEST(the_end_of_an_acknowledgement_is_dated)
+{
+    struct notify_problems first, second;
+    acknowledge_a_failure(MINUTE_MS);
+    ck_assert_uint_eq(look(&first, &(struct notify_problems){.count = 0}), 0);
+    pass(MINUTE_MS);
+    ck_assert_uint_gt(look(&second, &first), 0);
+    notify_problems_close(&first);
+    notify_problems_close(&second);
 }
 
 static const struct {
@@ -289,6 +315,33 @@ TEST(a_snapshot_has_the_beginnings_of_problems)
     restore(&copy);
     ck_assert_int_eq(onset_of_check(copy.core, core_check(copy.core, WEB_ON_N2)), began_ms);
     ck_assert_int_eq(onset_of_member(copy.core, core_member(copy.core, WEB_ON_N2)), began_ms);
+    machine_close(&copy);
+}
+
+static void report_clock(uint32_t seat, int64_t mono_ms)
+{
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Presence presence = EPHOR__PRESENCE__INIT;
+    presence.controller = seat;
+    presence.there = true;
+    presence.clock = 7;
+    presence.clock_ms = mono_ms;
+    fact.body_case = EPHOR__FACT__BODY_PRESENCE;
+    fact.presence = &presence;
+    play_fact(&play, &fact);
+}
+
+TEST(a_snapshot_has_the_newest_reading_of_each_clock)
+{
+    struct machine copy;
+    report_clock(2, 100);
+    report_clock(3, 200);
+    restore(&copy);
+    const struct clock_reading *readings = copy.core->gaps.readings;
+    ck_assert_uint_eq(readings[1].clock, 0);
+    ck_assert_uint_eq(readings[2].clock, 7);
+    ck_assert_int_eq(readings[2].mono_ms, 200);
+    ck_assert_int_eq(readings[2].at_ms, core()->at_ms);
     machine_close(&copy);
 }
 

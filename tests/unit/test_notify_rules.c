@@ -342,6 +342,17 @@ TEST(what_is_acknowledged_is_not_reminded_of)
     quiet();
 }
 
+TEST(what_outlasts_its_acknowledgement_is_told_once_more)
+{
+    ops.repeat_ms = 0;
+    told("web", STATE_CRITICAL);
+    now_ms += HOUR;
+    problem("web")->unacked_wall_ms = now_ms;
+    ck_assert_str_eq(next(), "reminder web");
+    now_ms += HOUR;
+    quiet();
+}
+
 TEST(what_outlasts_its_downtime_is_told_then)
 {
     becomes("web", STATE_CRITICAL)->quiet = QUIET_DOWNTIME;

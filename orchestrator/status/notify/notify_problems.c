@@ -330,6 +330,9 @@ static void date_changes(struct notify_problem *problem, const struct notify_pro
     problem->items_wall_ms = has_same_items ? last->items_wall_ms : now_wall_ms;
     problem->recheck_wall_ms =
         is_planned(last) && !is_planned(problem) ? now_wall_ms : last->recheck_wall_ms;
+    problem->unacked_wall_ms = last->quiet == QUIET_ACKNOWLEDGED && problem->quiet == QUIET_NOT
+                                   ? now_wall_ms
+                                   : last->unacked_wall_ms;
     problem->alone_wall_ms =
         depends(last) && (!depends(problem) || notify_is_mute(last) > notify_is_mute(problem))
             ? now_wall_ms

@@ -237,6 +237,10 @@ static enum news judge(const Ephor__Receiver *receiver, const struct notified_pr
                    past(problem->alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS));
         return NEWS_NEW;
     }
+    if (past(problem->unacked_wall_ms, now_ms) > past(told->last_wall_ms, now_ms)) {
+        *due_ms = past(problem->unacked_wall_ms, now_ms);
+        return NEWS_REMINDER;
+    }
     if (receiver->repeat_ms == 0 ||
         ((problem->rests || problem->is_notified_once) &&
          receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER)) /* it forgets */

@@ -53,6 +53,7 @@ struct notify_problem {
     struct item_tally items;
     int64_t items_wall_ms;    /* when these numbers were last seen to change, or 0 */
     int64_t recheck_wall_ms;  /* when its downtime or maintenance was seen to have ended, or 0 */
+    int64_t unacked_wall_ms;  /* when its acknowledgement was seen to have ended, or 0 */
     bool is_unconfirmed;      /* Its check, or that of a cause, has not confirmed it since then. */
     int32_t service, node;    /* what it is about; NONE */
     enum quiet quiet;         /* why nobody is told */
