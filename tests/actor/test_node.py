@@ -21,7 +21,7 @@ from test_scripts import (BOOT, NS, Program, addresses, alive, claim, guarded, h
 SH = ["/bin/sh"]
 # These are about the programs that lease.sh starts, about its preparation for them, or about order.sh.
 OF_SHELL = re.compile("arping|reserved_names|is_announced|opened|grant_that_fails|confirmed_blindly|an_order|orders|"
-                      "arguments|umask|daemon|much_output")
+                      "arguments|umask|daemon|much_output|a_start_goes_on")
 V4 = [f"10.10.{i // 250}.{i % 250 + 1}@eth0" for i in range(1000)]
 V6 = [f"fd00::1:{i + 1:x}@eth0" for i in range(120)]
 

@@ -185,16 +185,19 @@ static void unlock_file(void *data)
 
 TEST(a_timeout_that_the_node_notices_first_is_one)
 {
-    /* It prints the command of timeout(1), and later sends it the signal of its timer. */
-    static const char script[] = "tr '\\0' ' ' </proc/$PPID/cmdline; flock $0 true; "
-                                 "kill -ALRM $PPID; exec sleep 1000";
+    /* It finds the timeout(1) of await_command, prints that, and sends it the signal of its timer. */
+    static const char script[] =
+        "up() { cut -d' ' -f4 /proc/$(cut -d' ' -f4 /proc/$1/stat)/stat; }; flock $0 true; "
+        "for t in $(grep -ls '^[0-9]* (timeout)' /proc/[0-9]*/stat | cut -d/ -f3); do "
+        "[ $t != $PPID ] && [ \"$(up $t 2>/dev/null)\" = $(up $PPID) ] && break; t=; done; "
+        "tr '\\0' ' ' </proc/$t/cmdline; kill -ALRM $t; exec sleep 1000";
     char path[] = "/tmp/ephor-remote-XXXXXX";
     int fd = lock_new_file(path);
     struct timer *expiry = timer_new(t.context.loop, unlock_file, &fd);
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", "exit 124"), UNKNOWN, "bad-exit", "exit status 124");
     timer_stop(beat);
     timer_start(expiry, check.timeout_ms, 0);
-    ASSERT_OBSERVED(ASK("/bin/sh", "-c", script, path), CRITICAL, "hung", "timeout -k 2 60 ");
+    ASSERT_OBSERVED(ASK("/bin/sh", "-c", script, path), CRITICAL, "hung", "timeout 60 cat");
     timer_free(expiry);
     unlink(path);
 }
