@@ -5,7 +5,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/past/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
 
 #include <stdarg.h>
 #include <stdio.h>

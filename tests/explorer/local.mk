@@ -15,24 +15,24 @@ libexplorer_a_SOURCES = \
 	tests/explorer/state_set.c tests/explorer/state_set.h \
 	tests/explorer/world.c tests/explorer/world.h \
 	orchestrator/core/state/adopt.c orchestrator/core/rules/common_cause.c orchestrator/core/verdicts/controllers.c \
-	orchestrator/core/rules/budget.c orchestrator/core/past/group_stop.c orchestrator/core/past/request.c \
+	orchestrator/core/rules/budget.c orchestrator/core/past/group_stop.c orchestrator/core/rules/failover_request.c \
 	orchestrator/core/ledger/causes.c orchestrator/core/ledger/data.c orchestrator/core/ledger/ledger.c \
-	orchestrator/core/past/data_choice.c orchestrator/core/rules/data_hold.c orchestrator/core/rules/parting.c \
+	orchestrator/core/ledger/data_choice.c orchestrator/core/rules/data_hold.c orchestrator/core/rules/parting.c \
 	orchestrator/core/rules/better_member.c orchestrator/core/verdicts/partial.c \
 	orchestrator/core/core.c orchestrator/core/questions.c orchestrator/core/verdicts/check_news.c \
 	orchestrator/core/past/decide.c orchestrator/core/rules/decide_allowed.c orchestrator/core/rules/decide_member.c orchestrator/diagnosis/diagnose.c \
 	orchestrator/diagnosis/diagnose_text.c orchestrator/core/rules/explain.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/rules/fit.c orchestrator/core/rules/rule_trace.c \
-	orchestrator/core/recovery/probe.c orchestrator/core/past/instances.c orchestrator/core/verdicts/service_state.c \
+	orchestrator/core/recovery/probe.c orchestrator/core/recovery/instances.c orchestrator/core/verdicts/service_state.c \
 	orchestrator/core/past/restart_order.c \
-	orchestrator/core/verdicts/observer_census.c orchestrator/core/journal.c orchestrator/core/past/unconfirmed_stop.c \
+	orchestrator/core/verdicts/observer_census.c orchestrator/core/journal.c orchestrator/core/ledger/unconfirmed_stop.c \
 	orchestrator/core/ledger/activity.c orchestrator/core/verdicts/controller_facts.c orchestrator/core/recovery/active_members.c \
 	orchestrator/core/state/records.c orchestrator/core/verdicts/tally.c orchestrator/core/verdicts/election.c \
 	orchestrator/core/verdicts/health.c \
 	orchestrator/core/recovery/move_compare.c orchestrator/core/replication/position.c orchestrator/core/replication/promotion.c \
 	orchestrator/core/replication/rejoin.c orchestrator/core/replication/replication.c orchestrator/core/replication/replication_health.c \
-	orchestrator/core/past/move.c orchestrator/core/past/move_state.c \
-	orchestrator/core/state/names.c orchestrator/core/recovery/orders.c orchestrator/core/past/recovery.c \
+	orchestrator/core/past/move.c orchestrator/core/ledger/move_state.c \
+	orchestrator/core/state/names.c orchestrator/core/recovery/orders.c orchestrator/core/settle.c \
 	orchestrator/core/addresses/lease_times.c orchestrator/core/addresses/vips.c \
 	orchestrator/core/past/restart.c orchestrator/core/rules/rules.c orchestrator/core/addresses/vip_visibility.c \
 	orchestrator/core/state/snapshot.c orchestrator/core/addresses/partners.c \
@@ -42,12 +42,20 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/shutdown.c \
 	orchestrator/core/rules/address_check.c \
 	orchestrator/core/addresses/bgp.c orchestrator/core/addresses/publication.c orchestrator/core/rules/planned_move.c \
-	orchestrator/core/past/way_back.c \
+	orchestrator/core/rules/way_back.c \
 	orchestrator/core/past/decide_ties.c \
 	orchestrator/core/rules/evidence.c \
 	orchestrator/core/verdicts/verdict_outdated.c \
 	orchestrator/core/rules/decide_restart.c \
 	orchestrator/core/past/decide_move.c \
+	orchestrator/core/life_cycle.c \
+	orchestrator/core/past/life_cycle.c \
+	orchestrator/core/past/move_guards.c \
+	orchestrator/core/rules/decide_leaving.c \
+	orchestrator/core/rules/restart_request.c \
+	orchestrator/core/ledger/restart_record.c \
+	orchestrator/core/recovery/steady.c \
+	orchestrator/core/recovery/outcomes.c \
 	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/lapses.c \
 	orchestrator/core/rules/shared_cause.c \
@@ -63,7 +71,7 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/real_time.c orchestrator/core/verdicts/onset.c \
 	orchestrator/core/verdicts/survey.c orchestrator/core/rules/pause.c orchestrator/core/rules/dependencies.c \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/vantage.c orchestrator/core/verdicts/verdict.c \
-	orchestrator/core/recovery/isolation.c orchestrator/core/past/move_place.c \
+	orchestrator/core/recovery/isolation.c orchestrator/core/ledger/move_place.c \
 	orchestrator/core/recovery/role_lease.c orchestrator/core/replication/detach.c \
 	orchestrator/core/replication/scores.c \
 	orchestrator/core/replication/standbys.c orchestrator/core/words.c

@@ -3,6 +3,7 @@
 #include "orchestrator/core/past/restart.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/requests.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 

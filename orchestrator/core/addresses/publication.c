@@ -3,8 +3,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/way_back.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 

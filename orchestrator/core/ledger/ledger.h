@@ -52,6 +52,11 @@ static inline bool ledger_has_failed_stop(const struct service *s)
     return s->is_stop_failed;
 }
 
+static inline void ledger_forget_failed_stop(struct service *s)
+{
+    s->is_stop_failed = false;
+}
+
 /* Is the service active on this member, or does an unfinished move begin or end there? */
 bool ledger_involves(const struct service *s, int32_t member);
 

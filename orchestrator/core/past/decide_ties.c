@@ -3,12 +3,15 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/past/decide.h"
-#include "orchestrator/core/past/instances.h"
 #include "orchestrator/core/past/restart_order.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/way_back.h"
 
 /* Is the other one, which an active service requires, about to be stopped, or active nowhere? */
 static bool is_going(const struct core *core, const struct service *other)
@@ -173,4 +176,39 @@ bool decide_ties_are_met(const struct core *core, int32_t service)
 {
     return !has_to_stop(core, service) && is_with_head(core, service) &&
            in_its_way(core, service) == NONE;
+}
+
+static bool try_return(const struct core *core, int32_t target, struct rule_trace *trace,
+                       struct decision *d)
+{
+    int32_t service = core_member(core, target)->service;
+    int32_t active = core_service(core, service)->active;
+    bool is_failback = planned_move_find_routed(core, service) != NONE;
+    if (is_failback && (!decide_is_automatic(core, service, trace, d) ||
+                        move_limits_slow_down(core, core_service(core, service), trace, d)))
+        return false;
+    if (decide_is_allowed(core, service, trace, d) &&
+        (active == NONE ||
+         (!decide_is_held(core, core_member(core, active)->node, service, trace, d) &&
+          decide_can_leave(core, service, trace, d))))
+        decide_move(core, trace, d, RULE_PROVIDER, target,
+                    is_failback ? _("its provider fails, and clients still arrive there")
+                                : _("the planned move is undone, because its provider has failed"));
+    return d->acts;
+}
+
+bool way_back_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                     struct decision *d)
+{
+    int32_t target = way_back_find_for_group(core, service);
+    if (target == NONE)
+        return false;
+    /* An obstacle must not keep the other rules from helping. */
+    struct decision attempt = *d;
+    if (try_return(core, target, NULL, &attempt))
+        return try_return(core, target, trace, d);
+    rule_wake(d, attempt.wake_ms);
+    rule_pass(trace, RULE_PROVIDER, "it cannot return to %s yet: %s",
+              core_node_of(core, target)->name, attempt.text);
+    return false;
 }

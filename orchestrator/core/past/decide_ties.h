@@ -16,4 +16,8 @@ bool decide_part(const struct core *core, int32_t service, struct rule_trace *tr
 /* Do its ties let this service stay on its active member? */
 bool decide_ties_are_met(const struct core *core, int32_t service);
 
+/* Returns true with a decision that acts, if the service returns now. */
+bool way_back_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                     struct decision *d);
+
 #endif

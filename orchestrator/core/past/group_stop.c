@@ -1,8 +1,12 @@
 #include "orchestrator/core/past/group_stop.h"
 
-#include "orchestrator/core/past/unconfirmed_stop.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/move_place.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/state/stale.h"
 
 enum { RETRY_MS = 60000 };
 
@@ -61,4 +65,25 @@ bool planned_move_awaits_stop(const struct core *core, int32_t service)
             return true;
     }
     return false;
+}
+
+void move_cancel_group(struct core *core, int32_t follower, struct effects *effects)
+{
+    int32_t head = dependency_head(core, follower);
+    struct service *h = core_service(core, head);
+    journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, service_name(h),
+                "not moved (rule %d): %s belongs with it, and could not be stopped", RULE_TOGETHER,
+                service_name(core_service(core, follower)));
+    journal_identify(effects, RULE_TOGETHER, "", "");
+    /* A failover may need this move of the budget, and the target, which is not to blame. */
+    if (h->cause == RULE_FAILBACK || h->cause == RULE_BETTER_MEMBER)
+        budget_refund(&core_change_service(core, h)->moves);
+    move_look_around(core, h->target);
+    h->target = NONE;
+    move_cancel(core, h);
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
+        if (core_service(core, i)->phase == PHASE_CLEARING &&
+            core_service(core, i)->cause == RULE_ORDERED)
+            move_cancel(core, core_service(core, i));
+    stale_services(core);
 }

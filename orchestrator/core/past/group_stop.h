@@ -18,4 +18,7 @@ bool planned_move_awaits_stop(const struct core *core, int32_t service);
 bool planned_move_backs_off(const struct core *core, int32_t head, enum rule cause,
                             struct rule_trace *trace, struct decision *d);
 
+/* The group of this follower stays where it is. */
+void move_cancel_group(struct core *core, int32_t follower, struct effects *effects);
+
 #endif

@@ -20,16 +20,4 @@ void move_give_up(struct core *core, int32_t service, const char *why, struct ef
 bool move_outcome(struct core *core, int32_t service, const struct fact *fact,
                   struct effects *effects);
 
-/* Does its target take the addresses? */
-static inline bool move_takes_vips(const struct service *service)
-{
-    return service->phase == PHASE_ACQUIRING || service->phase == PHASE_ACQUIRING_FIRST;
-}
-
-/* The next one of this service may have to wait from now on. */
-static inline void move_date(struct core *core, struct service *service)
-{
-    core_change_service(core, service)->moved_ms = core->at_ms;
-}
-
 #endif

@@ -7,8 +7,8 @@
 /* Make one transition, if the state allows one. True if there was one. */
 bool restart_advance(struct core *core, int32_t member, struct effects *effects);
 
-/* How a RESTART order of this service ended. False: no such order is open. */
-bool restart_outcome(struct core *core, int32_t service, const struct fact *fact,
-                     struct effects *effects);
+void restart_begin_steps(struct core *core, int32_t member);
+void restart_ended(struct core *core, int32_t member, const struct fact *f,
+                   struct effects *effects);
 
 #endif

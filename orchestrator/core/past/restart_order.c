@@ -1,6 +1,6 @@
 #include "orchestrator/core/past/restart_order.h"
 
-#include "orchestrator/core/past/instances.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"

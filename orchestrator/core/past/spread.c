@@ -7,8 +7,8 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/past/move.h"
-#include "orchestrator/core/past/way_back.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -22,6 +22,7 @@
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/shutdown.h"
+#include "orchestrator/core/rules/way_back.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 

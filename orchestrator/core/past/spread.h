@@ -6,6 +6,7 @@
 #ifndef CORE_PAST_SPREAD_H
 #define CORE_PAST_SPREAD_H
 
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/rules/rule_trace.h"
 
 /* What is done about it now, for people: it never acts. */
@@ -14,8 +15,5 @@ void spread_decide(const struct core *core, int32_t service, struct rule_trace *
 
 /* Make one transition, if the state allows one. True if there was one. */
 bool spread_advance(struct core *core, int32_t service, struct effects *effects);
-
-/* Its holder did not take this address: it goes to another one. */
-void spread_refused(struct core *core, struct vip *vip, struct effects *effects);
 
 #endif

@@ -4,7 +4,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"

@@ -1,5 +1,5 @@
 /* PROBE-FIRST: these functions find out whether a member runs, or is promoted, although Ephor has
- * not ordered that. past/instances.h draws the conclusions.
+ * not ordered that. recovery/instances.h draws the conclusions.
  *
  * The monitor of an agent decides. Without one, the checks show whether a service with
  * run = "active" runs, and an address that Ephor has not added marks the previous master. A member

@@ -44,4 +44,15 @@ bool decide_is_general(enum rule rule);
 bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *trace,
                       struct decision *decision);
 
+/* Can the service end on its active node? Otherwise this settles it by rule 16, 23 or 31. */
+bool decide_can_leave(const struct core *core, int32_t service, struct rule_trace *trace,
+                      struct decision *decision);
+
+/* May its active member's node neither be asked nor be switched off, so that it has to stay? */
+bool decide_is_stuck(const struct core *core, int32_t service);
+
+/* The node on which a failover would skip the stop if a person declared the service stopped: the
+ * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
+const char *decide_skippable_stop(const struct core *core, int32_t service);
+
 #endif

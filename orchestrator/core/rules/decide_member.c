@@ -6,6 +6,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"

@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"

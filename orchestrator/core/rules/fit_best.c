@@ -2,7 +2,7 @@
 #include "orchestrator/core/rules/fit.h"
 
 #include "orchestrator/core/ledger/causes.h"
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/better_member.h"

@@ -2,7 +2,7 @@
  * say otherwise are damaged. */
 #include "orchestrator/core/state/snapshot.h"
 
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/ledger/move_state.h"
 
 static bool is_vip_whole(const struct vip *vip)
 {

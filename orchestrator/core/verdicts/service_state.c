@@ -4,7 +4,7 @@
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"

@@ -1,4 +1,4 @@
-#include "orchestrator/core/past/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
 
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"

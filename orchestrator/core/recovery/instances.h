@@ -1,8 +1,8 @@
 /* Rules 48 and 49: what follows from the findings of recovery/probe.h. */
-#ifndef CORE_PAST_INSTANCES_H
-#define CORE_PAST_INSTANCES_H
+#ifndef CORE_RECOVERY_INSTANCES_H
+#define CORE_RECOVERY_INSTANCES_H
 
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/rules/rule_trace.h"
 
 /* May a service without an active member be running? */
 bool instances_may_exist(const struct core *core, const struct service *s);
@@ -24,5 +24,28 @@ bool instances_refuse_move(struct core *core, int32_t target, const struct fact 
 
 /* Does its active member have an address of the service that Ephor has not added? */
 bool instances_is_pinned(const struct core *core, const struct service *s);
+
+/* Returns how much speaks for this member being where the service already is. */
+int instances_rank(const struct core *core, int32_t member);
+
+enum rival {
+    RIVAL_NONE,
+    RIVAL_PASSING, /* A probe or a stop is about to settle it. */
+    RIVAL_LASTING,
+};
+
+/* May a member be active that is neither the target nor the active one? The worst one settles the
+ * decision. */
+enum rival instances_find_rival(const struct core *core, int32_t target, struct rule_trace *trace,
+                                struct decision *d);
+
+/* Would a restart of this member start or promote the service there? */
+bool instances_restart_activates(const struct core *core, int32_t member);
+
+/* Does the service already run on this standby, which is to replace the failed active member? */
+bool instances_is_heir(const struct core *core, int32_t member);
+
+/* Returns STATE_OK unless a standby may be active, and Ephor cannot change that. */
+enum state instances_problem(const struct core *core, int32_t service, char text[LINE_SIZE]);
 
 #endif

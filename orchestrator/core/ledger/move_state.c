@@ -1,11 +1,7 @@
-#include "orchestrator/core/past/move_state.h"
+#include "orchestrator/core/ledger/move_state.h"
 
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/past/move.h"
-#include "orchestrator/core/past/unconfirmed_stop.h"
-#include "orchestrator/core/recovery/fence.h"
-#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
@@ -22,16 +18,6 @@ bool move_has_vips(const struct core *core, int32_t service)
     return true;
 }
 
-bool move_can_isolate(const struct core *core, const struct service *s)
-{
-    return fence_has_cause(core, s) && isolation_is_possible(core, s->from, NULL);
-}
-
-bool move_can_go_on(const struct core *core, const struct service *s)
-{
-    return s->fencing == FENCING_NONE || fence_is_worth(core, s) || move_can_isolate(core, s);
-}
-
 bool move_is_released(const struct core *core, int32_t service)
 {
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next)
@@ -39,13 +25,6 @@ bool move_is_released(const struct core *core, int32_t service)
             !vip_address_is_free(core, core_vip(core, i)))
             return false;
     return true;
-}
-
-bool move_is_old_node_back(const struct core *core, const struct service *s)
-{
-    const struct node *node = s->from == NONE ? NULL : core_node_of(core, s->from);
-    return core->rules >= RULES_SAFE && node != NULL && service_has_stop(s) &&
-           s->from != s->target && node->reach == REACH_UP && node->reach_since_ms > s->since_ms;
 }
 
 bool move_takes_vips_first(const struct core *core, const struct service *s)
@@ -58,24 +37,6 @@ bool move_may_try_another(const struct core *core, const struct service *s)
     return budget_next_ms(&core_service_more(core, s)->moves, core->at_ms,
                           service_settings(s)->moves_window_ms,
                           service_settings(s)->moves_max) <= core->at_ms;
-}
-
-bool move_is_target_off(const struct core *core, const struct service *s)
-{
-    bool is_there = s->phase == PHASE_STARTING || move_takes_vips(s) || s->phase == PHASE_VERIFYING;
-    return is_there && core_node_of(core, s->target)->fence == FENCE_DONE;
-}
-
-enum rival move_find_rival(struct core *core, const struct service *s)
-{
-    struct decision unused;
-    if (s->target == NONE)
-        return RIVAL_NONE;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        instances_prepare_stop(core, i);
-    return unconfirmed_stop_comes_first(core, s)
-               ? RIVAL_PASSING
-               : instances_find_rival(core, s->target, NULL, &unused);
 }
 
 void move_report_decision(const struct core *core, const struct service *s, const char *why,

@@ -1,19 +1,20 @@
 /* An operator's failover, with its refusals. */
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/rules/requests.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/past/decide.h"
-#include "orchestrator/core/past/instances.h"
-#include "orchestrator/core/past/move.h"
+#include "orchestrator/core/ledger/data_choice.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/move_compare.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/state/stale.h"
 
 /* The member to which an operator's failover goes, or NONE with the refusal in `reply`. */
@@ -60,11 +61,10 @@ static bool lacks_declaration(const struct core *core, int32_t service, const st
     return true;
 }
 
-static bool loses_clients(const struct core *core, int32_t service, int32_t target,
-                          char reply[LINE_SIZE])
+static bool is_held(const struct core *core, int32_t target, char reply[LINE_SIZE])
 {
     struct decision d = {.wake_ms = NEVER_MS};
-    bool waits = planned_move_waits(core, service, target, RULE_OPERATOR, NULL, &d);
+    bool waits = life_cycle_of(core)->holds_request(core, target, &d);
     if (waits)
         text_copy(reply, LINE_SIZE, d.text);
     return waits;
@@ -81,7 +81,7 @@ static void apply_declaration(struct core *core, int32_t service, const struct f
         journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
                     "the stop on %s is skipped: declared stopped by %s", node, f->request.author);
     else
-        s->is_stop_failed = false;
+        ledger_forget_failed_stop(s);
 }
 
 static bool refuses_frozen(const struct core *core, const struct service *s,
@@ -124,8 +124,8 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
                       service_name(s));
         return;
     }
-    if (s->phase != PHASE_STEADY ||
-        (s->active != NONE && core_member(core, s->active)->step != STEP_IDLE)) {
+    if (ledger_is_moving(s) ||
+        (s->active != NONE && ledger_is_busy(core_member(core, s->active)))) {
         journal_reply(effects, false, "a recovery of %s is in progress (%s); try again in a moment",
                       service_name(s), core_service_phase(core, i));
         return;
@@ -147,7 +147,7 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
         return;
     /* A person who was asked about the active member has said nothing about the others. */
     bool is_declared = f->request.is_stopped && decide_skippable_stop(core, i) == NULL;
-    if (loses_clients(core, i, target, reply) ||
+    if (is_held(core, target, reply) ||
         instances_refuse_move(core, target, f, is_declared, reply, effects)) {
         journal_reply(effects, false, "%s is not moved: %s", service_name(s), reply);
         return;
@@ -161,7 +161,7 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
     apply_declaration(core, i, f, effects);
     scores_accept_loss(core, s, accepted);
     move_compare_prepare(core, i, f);
-    move_begin(core, i, target, RULE_OPERATOR, reply, effects);
+    life_cycle_of(core)->begin_move(core, i, target, RULE_OPERATOR, reply, effects);
     stale_service(core, i);
     journal_reply(effects, true, "moving %s to %s", service_name(s), to);
 }

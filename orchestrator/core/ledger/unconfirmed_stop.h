@@ -2,10 +2,10 @@
  * not run there any more, the policy does not ask, or the node was switched off. It may run there
  * all the same when that node is back, since an order has waited there or the service starts at
  * boot. So it is stopped there, and before it is started anywhere else. */
-#ifndef CORE_PAST_UNCONFIRMED_STOP_H
-#define CORE_PAST_UNCONFIRMED_STOP_H
+#ifndef CORE_LEDGER_UNCONFIRMED_STOP_H
+#define CORE_LEDGER_UNCONFIRMED_STOP_H
 
-#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/rules/rule_trace.h"
 
 /* Each try can interrupt a service that half stops, so the delay before the next one grows with
  * the failures of this member, from first_ms. */
@@ -31,5 +31,8 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
 
 /* Is one of its members being stopped, or about to be? */
 bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s);
+
+/* The service is to run there now. */
+void unconfirmed_stop_forget(struct core *core, int32_t member);
 
 #endif

@@ -1,10 +1,11 @@
-#include "orchestrator/core/past/instances.h"
+#include "orchestrator/core/recovery/instances.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
-#include "orchestrator/core/past/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
@@ -178,7 +179,7 @@ bool instances_decide(const struct core *core, int32_t service, struct rule_trac
     const struct service *s = core_service(core, service);
     const struct service *head = core_service(core, dependency_head(core, service));
     bool is_managed = s->active != NONE && !s->is_observed && activity_moves_by_command(s);
-    if (core->rules < RULES_PROBE || is_managed || head->phase != PHASE_STEADY ||
+    if (core->rules < RULES_PROBE || is_managed || ledger_is_moving(head) ||
         (head != s && head->active == NONE))
         return false;
     if (s->active == NONE &&
@@ -206,7 +207,7 @@ void instances_note_placement(struct core *core, int32_t service, struct effects
         if (probe_of(core, i)->is_new)
             core_change_member(core, core_member(core, i))->probe.is_new = false;
         if (s->is_observed && i != s->active && service_has_stop(s) && may_be_active(core, i) &&
-            (s->cause != RULE_IN_PLACE || s->run != RUN_ACTIVE ||
+            (!ledger_was_moved_by(s, RULE_IN_PLACE) || s->run != RUN_ACTIVE ||
              probe_of(core, i)->monitor != MONITOR_NONE ||
              probe_read_checks(core, i) != SIGNS_FAIL))
             journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
@@ -222,10 +223,11 @@ bool instances_is_heir(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
     if (instance_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE || s->is_tied ||
-        s->is_stop_failed || s->phase != PHASE_STEADY || s->active == NONE || s->active == member)
+        ledger_has_failed_stop(s) || ledger_is_moving(s) || s->active == NONE ||
+        s->active == member)
         return false;
     const struct member *active = core_member(core, s->active);
-    return active->verdict == STATE_CRITICAL && active->step == STEP_IDLE &&
+    return active->verdict == STATE_CRITICAL && !ledger_is_busy(active) &&
            core_node(core, active->node)->reach == REACH_UP &&
            rank_members(core, s).best == member &&
            core_member_more(core, core_member(core, member))->unconfirmed_stop_ms == 0 &&
@@ -248,7 +250,7 @@ static bool is_surplus(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     int32_t head = dependency_head(core, m->service),
-            target = s->phase == PHASE_STEADY ? NONE : s->target;
+            target = ledger_is_moving(s) ? s->target : NONE;
     if (s->is_observed || !service_has_stop(s) || member == s->active || member == target)
         return false;
     if (s->active == NONE && target == NONE)
@@ -303,7 +305,7 @@ bool instances_prepare_stop(struct core *core, int32_t member)
     if (due_ms == 0 || due_ms > core->at_ms)
         return true;
     /* A boot concerns all services of a node at once. A move has had its turn already. */
-    if (may_be_active(core, member) && service_of(core, member)->phase == PHASE_STEADY &&
+    if (may_be_active(core, member) && !ledger_is_moving(service_of(core, member)) &&
         service_of(core, member)->active != NONE &&
         !command_limit_has_room(core, m->node, NULL, &(struct decision){.wake_ms = NEVER_MS})) {
         core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms + BUSY_MS;
@@ -363,7 +365,7 @@ enum rival instances_find_rival(const struct core *core, int32_t target, struct 
         passing = rival == RIVAL_PASSING ? i : passing;
     }
     /* Without an active member, only the move itself decides which instances are to be stopped. */
-    if (passing == NONE || s->is_observed || (s->active == NONE && s->phase == PHASE_STEADY))
+    if (passing == NONE || s->is_observed || (s->active == NONE && !ledger_is_moving(s)))
         return RIVAL_NONE;
     rule_decide(d, trace, RULE_WAITING, "making sure that it is not active on %s",
                 core_node_of(core, passing)->name);

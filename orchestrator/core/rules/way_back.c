@@ -1,10 +1,8 @@
-#include "orchestrator/core/past/way_back.h"
+#include "orchestrator/core/rules/way_back.h"
 
-#include "orchestrator/base/translate.h"
-#include "orchestrator/core/past/decide.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/planned_move.h"
 
 void way_back_note_refusal(const struct core *core, struct vip *vip)
@@ -39,49 +37,20 @@ static int32_t find_recovered(const struct core *core, int32_t head)
     if (member == NONE || !core_is_fit(core, member, NULL) || !fit_is_ready(core, member))
         return NONE;
     const struct service *s = core_service(core, head);
-    return s->run == RUN_EVERYWHERE || s->cause == RULE_OUT_OF_REACH ? member : NONE;
+    return s->run == RUN_EVERYWHERE || ledger_was_moved_by(s, RULE_OUT_OF_REACH) ? member : NONE;
 }
 
-static bool try_return(const struct core *core, int32_t target, struct rule_trace *trace,
-                       struct decision *d)
-{
-    int32_t service = core_member(core, target)->service;
-    int32_t active = core_service(core, service)->active;
-    bool is_failback = planned_move_find_routed(core, service) != NONE;
-    if (is_failback && (!decide_is_automatic(core, service, trace, d) ||
-                        move_limits_slow_down(core, core_service(core, service), trace, d)))
-        return false;
-    if (decide_is_allowed(core, service, trace, d) &&
-        (active == NONE ||
-         (!decide_is_held(core, core_member(core, active)->node, service, trace, d) &&
-          decide_can_leave(core, service, trace, d))))
-        decide_move(core, trace, d, RULE_PROVIDER, target,
-                    is_failback ? _("its provider fails, and clients still arrive there")
-                                : _("the planned move is undone, because its provider has failed"));
-    return d->acts;
-}
-
-bool way_back_decide(const struct core *core, int32_t service, struct rule_trace *trace,
-                     struct decision *d)
+int32_t way_back_find_for_group(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    bool has_failed = s->active == NONE && s->cause == RULE_PROVIDER;
+    bool has_failed = s->active == NONE && ledger_was_moved_by(s, RULE_PROVIDER);
     int32_t target = NONE;
     if (has_failed || dependency_head(core, service) != service)
-        return false;
+        return NONE;
     for (const struct vip *vip = NULL;
          target == NONE && (vip = planned_move_next_vip(core, service, vip));)
         target = way_back_find(core, vip);
     if (target == NONE)
         target = find_recovered(core, service);
-    if (target == NONE || target == s->active)
-        return false;
-    /* An obstacle must not keep the other rules from helping. */
-    struct decision attempt = *d;
-    if (try_return(core, target, NULL, &attempt))
-        return try_return(core, target, trace, d);
-    rule_wake(d, attempt.wake_ms);
-    rule_pass(trace, RULE_PROVIDER, "it cannot return to %s yet: %s",
-              core_node_of(core, target)->name, attempt.text);
-    return false;
+    return target == s->active ? NONE : target;
 }

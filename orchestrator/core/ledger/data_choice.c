@@ -1,9 +1,9 @@
-/* Rule 47: two histories may each have had a primary, and an operator chooses one. */
+#include "orchestrator/core/ledger/data_choice.h"
+
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/past/decide.h"
-#include "orchestrator/core/past/move.h"
-#include "orchestrator/core/past/unconfirmed_stop.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/life_cycle.h"
 #include "orchestrator/core/recovery/move_compare.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -64,7 +64,7 @@ static void choose(struct core *core, int32_t chosen, const struct fact *f, stru
     if (stays)
         replication_note_promotion(core, service);
     else
-        move_begin(core, service, chosen, RULE_OPERATOR, why, effects);
+        life_cycle_of(core)->begin_move(core, service, chosen, RULE_OPERATOR, why, effects);
     stale_services(core);
 }
 

@@ -1,0 +1,137 @@
+#include "orchestrator/core/ledger/restart_record.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/replication/detach.h"
+#include "orchestrator/core/replication/rejoin.h"
+#include "orchestrator/core/rules/better_member.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/verdicts/partial.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+void restart_set_step(struct core *core, struct member *m, enum step step, int64_t limit_ms)
+{
+    m->step = (uint8_t)step;
+    m->wake_ms = step == STEP_IDLE ? NEVER_MS : core->at_ms + limit_ms;
+    if (core_member_more(core, m)->is_restart_doubtful)
+        core_change_member(core, m)->is_restart_doubtful = false;
+}
+
+void restart_begin_command(struct core *core, struct member *m)
+{
+    int64_t timeout_ms = service_settings(core_service(core, m->service))->restart_timeout_ms;
+    restart_set_step(core, m, STEP_RESTARTING, timeout_ms + ORDER_SLACK_MS);
+}
+
+void restart_note_decision(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    char name[ID_SIZE], text[TEXT_SIZE], of[40] = ", since no other member is fit";
+    struct member_more *more = core_change_member(core, m);
+    int32_t partly =
+        m->verdict == STATE_CRITICAL ? NONE : better_member_find_own_fault(core, member);
+    more->tries += partly == NONE;
+    if (more->tries <= service_settings(s)->restart_tries)
+        text_format(of, sizeof(of), " of %u", service_settings(s)->restart_tries);
+    budget_spend(&more->restarts, core->at_ms);
+    if (partly != NONE)
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
+                    "%srestart it (rule %d), because check %s %s", s->is_observed ? "would " : "",
+                    RULE_RESTART_FIRST, core_check_name(core, core_check(core, partly)),
+                    partial_write_share(core, core_check(core, partly), text));
+    else
+        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, journal_member(core, member, name),
+                    "%srestart it (rule %d, try %u%s), because %s", s->is_observed ? "would " : "",
+                    RULE_RESTART_FIRST, more->tries, of,
+                    verdict_explain_member(core, member, text));
+    if (!s->is_observed)
+        journal_mark(effects, DECIDED_RESTART);
+}
+
+/* A member that an operator restarts may have worked all along, so its verdict proves nothing yet.
+ * It gets the whole grace, lest a slow start count as a new failure. The same holds for one that
+ * fails only partly. Neither restart counts as a try. */
+bool restart_has_old_verdict(const struct core *core, const struct member *m)
+{
+    int64_t grace_ms = service_settings(core_service(core, m->service))->restart_grace_ms;
+    return core->rules >= RULES_RESTART_RECHECK && core_member_more(core, m)->tries == 0 &&
+           m->since_ms < m->wake_ms - grace_ms;
+}
+
+/* The service itself reports what holds its active member. */
+void restart_report_hold(const struct core *core, int32_t member, const struct decision *d,
+                         struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    char name[ID_SIZE];
+    if (d->rule != m->rule && decide_doubts_failure(d->rule) &&
+        core_service(core, m->service)->active != member) {
+        journal_add(effects, SEVERITY_INFO, EVENT_HOLD, journal_member(core, member, name),
+                    "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
+        journal_identify(effects, d->rule, "", "");
+    }
+}
+
+/* Rule 39: a backend may have returned since the last check. A restart that had to wait begins at a
+ * time that has nothing to do with the checks, and would then interrupt a member that serves. */
+bool restart_needs_new_result(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    bool has_waited = m->rule == RULE_ALIKE || m->rule == RULE_MANY_AT_ONCE ||
+                      (m->rule == RULE_RESTART_FIRST && core->at_ms >= m->wake_ms);
+    return has_waited && shared_cause_may_lack_backend(core, member);
+}
+
+/* The step whose command this is. */
+static enum step step_of(enum order_kind kind)
+{
+    return kind == ORDER_RESTART                        ? STEP_RESTARTING
+           : kind == ORDER_REJOIN                       ? STEP_REJOINING
+           : kind == ORDER_DETACH                       ? STEP_DETACHING
+           : kind == ORDER_STOP || kind == ORDER_DEMOTE ? STEP_STOPPING
+                                                        : STEP_IDLE;
+}
+
+static void report_outcome(const struct core *core, int32_t member, const struct fact *f,
+                           struct effects *effects)
+{
+    enum order_result result = f->outcome.result;
+    char name[ID_SIZE];
+    journal_add(effects, result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_OUTCOME,
+                journal_member(core, member, name), "restart: %s%s%s", result_name(result),
+                f->outcome.text[0] ? ": " : "", f->outcome.text);
+}
+
+bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
+                     struct effects *effects)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        if (m->step == STEP_IDLE || m->step != step_of(f->outcome.kind) ||
+            core_member_more(core, m)->order != f->outcome.order ||
+            strcmp(core_node(core, m->node)->name, f->outcome.node) != 0)
+            continue;
+        if (m->step == STEP_STOPPING) {
+            unconfirmed_stop_outcome(core, i, f, effects);
+            probe_note_stop(core, i, f);
+        } else if (m->step == STEP_DETACHING) {
+            detach_outcome(core, i, f, effects);
+        } else if (m->step == STEP_REJOINING) {
+            rejoin_outcome(core, i, f, effects);
+        } else {
+            report_outcome(core, i, f, effects);
+            life_cycle_of(core)->end_restart(core, i, f, effects);
+        }
+        return true;
+    }
+    return false;
+}
