@@ -75,6 +75,7 @@ enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 
 enum { RULES_PAIR = 16 };
 enum { RULES_HEALTH = 17, RULES_ALONE = 17 };
 enum { RULES_NAMED = 18 };
+enum { RULES_PLANNER = 19 }; /* Only tests support these rules so far. */
 enum { RULES_SCORES = 17, RULES_ISOLATION = 17, RULES_MONITOR = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */

@@ -35,9 +35,11 @@ libcore_a_SOURCES = \
 	orchestrator/core/ledger/data_choice.c orchestrator/core/ledger/data_choice.h \
 	orchestrator/core/ledger/ledger.c orchestrator/core/ledger/ledger.h \
 	orchestrator/core/ledger/move_place.c orchestrator/core/ledger/move_place.h \
+	orchestrator/core/ledger/move_record.c orchestrator/core/ledger/move_record.h \
 	orchestrator/core/ledger/move_state.c orchestrator/core/ledger/move_state.h \
 	orchestrator/core/ledger/restart_record.c orchestrator/core/ledger/restart_record.h \
 	orchestrator/core/ledger/standing.h \
+	orchestrator/core/ledger/steps.c orchestrator/core/ledger/steps.h \
 	orchestrator/core/ledger/unconfirmed_stop.c orchestrator/core/ledger/unconfirmed_stop.h \
 	orchestrator/core/past/decide.c orchestrator/core/past/decide.h \
 	orchestrator/core/past/decide_move.c \
@@ -50,6 +52,15 @@ libcore_a_SOURCES = \
 	orchestrator/core/past/restart.c orchestrator/core/past/restart.h \
 	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
 	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
+	orchestrator/core/plan/goals.c \
+	orchestrator/core/plan/holds.c orchestrator/core/plan/holds.h \
+	orchestrator/core/plan/life_cycle.c \
+	orchestrator/core/plan/move_steps.c \
+	orchestrator/core/plan/order.c orchestrator/core/plan/order.h \
+	orchestrator/core/plan/plan.h \
+	orchestrator/core/plan/reasons.c orchestrator/core/plan/reasons.h \
+	orchestrator/core/plan/restarts.c \
+	orchestrator/core/plan/tie_walk.c orchestrator/core/plan/tie_walk.h \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
 	orchestrator/core/recovery/instances.c orchestrator/core/recovery/instances.h \

@@ -307,6 +307,7 @@ struct member_probe {
     uint8_t monitor;         /* enum monitor */
     bool has_address;        /* Its node has an address of the service that Ephor has not added. */
     bool is_new;             /* No decision has seen that instance or address yet. */
+    bool has_booted;         /* It is the active member, and was not seen to run since a boot. */
     bool was_down;           /* It was demoted before its checks passed. */
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
@@ -361,6 +362,7 @@ struct service {
     bool is_tied;       /* It has ties, or others have some with it. */
     bool is_needed : 1; /* Its failure holds the restarts of others. */
     bool has_followers; /* Others are `together` with it. */
+    bool has_users : 1; /* Others require it. */
     bool is_apart : 1;  /* It is `apart` from another one. */
     bool has_more;      /* see core_service_more */
     STRUCT_GROUP(state, {

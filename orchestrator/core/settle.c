@@ -30,7 +30,7 @@
 #include "orchestrator/core/verdicts/service_state.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
-enum { TRANSITIONS_MAX = 12 }; /* more in one step would be a loop */
+enum { TRANSITIONS_MAX = 32 }; /* more in one step would be a loop */
 
 static void end_late_hook(struct core *core, int32_t service, struct effects *effects)
 {
@@ -78,7 +78,9 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     if (cutover_is_open(core, s))
         return cutover_advance(core, service, effects);
     if (data_hold_applies(core, service)) {
-        steady_settle_held(core, service, effects);
+        struct decision d;
+        life_cycle_of(core)->decide(core, service, NULL, &d);
+        steady_settle_held(core, service, &d, effects);
         return false;
     }
     shared_cause_review(core, s);
@@ -132,7 +134,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     if (effects != NULL && effects->settled_count++ < SETTLED_MAX)
         effects->settled[effects->settled_count - 1] = service;
     /* What the last decision waited for ended when the move began. */
-    if (core->rules >= RULES_TRUTHFUL && ledger_progress(s) < GOAL_SERVING)
+    if (core->rules >= RULES_TRUTHFUL && ledger_progress(s) < GOAL_SERVING &&
+        core->rules < RULES_PLANNER)
         s->wake_ms = NEVER_MS;
     if (effects != NULL) {
         verdict_ask_stale(core, s, effects);

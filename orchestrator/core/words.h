@@ -144,7 +144,8 @@ enum dependency_kind {
     X(COMPARING, "comparing", "the replication positions of the members are being compared")     \
     X(ISOLATING, "isolating",                                                                    \
       "it may still run on the old node: its standbys are detached, or its lease has to end")    \
-    X(ARMING, "arming", "the new node acquires the lease of the active role")
+    X(ARMING, "arming", "the new node acquires the lease of the active role")                    \
+    X(WAITING, "placing", "it is stopped, and waits for other services")
 
 /* A node goes through these states when it is fenced. */
 #define FENCE_LIST(X)                                                       \

@@ -48,6 +48,16 @@ libexplorer_a_SOURCES = \
 	orchestrator/core/verdicts/verdict_outdated.c \
 	orchestrator/core/rules/decide_restart.c \
 	orchestrator/core/past/decide_move.c \
+	orchestrator/core/ledger/move_record.c \
+	orchestrator/core/ledger/steps.c \
+	orchestrator/core/plan/goals.c \
+	orchestrator/core/plan/holds.c \
+	orchestrator/core/plan/life_cycle.c \
+	orchestrator/core/plan/move_steps.c \
+	orchestrator/core/plan/order.c \
+	orchestrator/core/plan/reasons.c \
+	orchestrator/core/plan/restarts.c \
+	orchestrator/core/plan/tie_walk.c \
 	orchestrator/core/life_cycle.c \
 	orchestrator/core/past/life_cycle.c \
 	orchestrator/core/past/move_guards.c \

@@ -17,7 +17,8 @@ COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, whic
 # A test that computes waits for the processor while others run.
 COMPUTING_LIMIT_S = 3600
 BROWSER_TEST = "tests/browser/pages.sh"
-SIMULATORS = ("sim", "whole", "whole_rules_16", "whole_upgrades")  # Scripts among the virtual tests start them.
+# Scripts among the virtual tests start these.
+SIMULATORS = ("sim", "whole", "whole_rules_16", "whole_upgrades", "whole_plan")
 GENERATORS = ("$(filter generated_%,$(FAST_TESTS))",)  # Scripts in tests/generated/ run these with more seeds.
 BRIEF = ("SEEDS_DIVISOR=10", "EXPLORE_STATES=30000")
 # "./quickstart test" shows with these scenarios that an address moves on real interfaces, by real SSH.

@@ -185,7 +185,8 @@ static void unlock_file(void *data)
 
 TEST(a_timeout_that_the_node_notices_first_is_one)
 {
-    /* It finds the timeout(1) of await_command, prints that, and sends it the signal of its timer. */
+    /* It finds the timeout(1) of await_command, prints that, and sends it the signal of its timer.
+     */
     static const char script[] =
         "up() { cut -d' ' -f4 /proc/$(cut -d' ' -f4 /proc/$1/stat)/stat; }; flock $0 true; "
         "for t in $(grep -ls '^[0-9]* (timeout)' /proc/[0-9]*/stat | cut -d/ -f3); do "

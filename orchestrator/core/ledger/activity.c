@@ -9,7 +9,7 @@ bool activity_moves_by_command(const struct service *s)
 
 bool activity_is_move_by_command(const struct service *s)
 {
-    return s->phase != PHASE_STEADY && activity_moves_by_command(s);
+    return ledger_is_moving(s) && !ledger_is_waiting(s) && activity_moves_by_command(s);
 }
 
 bool activity_is_handover(const struct service *s)

@@ -18,7 +18,7 @@ static const struct node *find_unreachable(const struct core *core, const struct
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct node *node = core_node_of(core, i);
-        if (node->reach != REACH_UP && (i == chosen || node->fence != FENCE_DONE))
+        if (!node_is_reached(node) && (i == chosen || !node_is_off(node)))
             return node;
     }
     return NULL;

@@ -12,6 +12,7 @@ static const struct {
     [PHASE_ISOLATING] = {GOAL_LEAVING, COMMAND_ISOLATE},
     [PHASE_FENCING] = {GOAL_LEAVING, COMMAND_FENCE},
     [PHASE_RELEASING] = {GOAL_BETWEEN, COMMAND_RELEASE},
+    [PHASE_WAITING] = {GOAL_BETWEEN, COMMAND_CLEAR},
     [PHASE_COMPARING] = {GOAL_BETWEEN, COMMAND_COMPARE},
     [PHASE_ARMING] = {GOAL_BETWEEN, COMMAND_ARM},
     [PHASE_ACQUIRING_FIRST] = {GOAL_BETWEEN, COMMAND_GRANT},
@@ -49,6 +50,18 @@ bool ledger_involves(const struct service *s, int32_t member)
 {
     bool is_unfinished = ledger_is_moving(s) || s->is_stop_failed;
     return s->active == member || (is_unfinished && (s->from == member || s->target == member));
+}
+
+bool ledger_is_given_up(const struct core *core, const struct service *s)
+{
+    return s->target != NONE && s->target != s->from &&
+           core_member_more(core, core_member(core, s->target))->avoid_until_ms >=
+               s->since_ms + AVOID_MS;
+}
+
+bool ledger_awaits_hook(const struct core *core, const struct service *s)
+{
+    return s->awaits_after && s->deadline_ms == core_service_more(core, s)->after_ms;
 }
 
 void ledger_forget_place(struct service *s)

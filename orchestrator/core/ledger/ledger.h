@@ -1,8 +1,8 @@
 /* The ledger says what was decided and what is known: the goal of each service, and the state and
  * the open command of each instance. Everything but the life cycle itself asks here.
  *
- * Nothing of it is stored yet. It is computed from the phase of a service and the step of a member,
- * which only this folder and past/ may read. A follower gets its own goal when it is its turn. */
+ * It is stored as the phase of a service and the step of a member, which only this folder and past/
+ * may read. A follower gets its own goal when it is its turn. */
 #ifndef CORE_LEDGER_LEDGER_H
 #define CORE_LEDGER_LEDGER_H
 
@@ -51,6 +51,24 @@ static inline bool ledger_has_failed_stop(const struct service *s)
 {
     return s->is_stop_failed;
 }
+
+/* Has a person said that it no longer runs at the origin of the open move? */
+static inline bool ledger_is_declared_stopped(const struct service *s)
+{
+    return s->is_stop_failed && s->cause == RULE_OPERATOR;
+}
+
+/* It has a goal and no instance, and waits for other services. */
+static inline bool ledger_is_waiting(const struct service *s)
+{
+    return s->phase == PHASE_WAITING;
+}
+
+/* Has another service of its group failed on its target during the present step? */
+bool ledger_is_given_up(const struct core *core, const struct service *s);
+
+/* Is only the hook after its move still awaited? */
+bool ledger_awaits_hook(const struct core *core, const struct service *s);
 
 static inline void ledger_forget_failed_stop(struct service *s)
 {

@@ -3,6 +3,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/replication/replication.h"
@@ -137,7 +138,7 @@ bool move_compare_begin(struct core *core, int32_t service)
 {
     struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
-    if (r == NULL || r->is_confirmed || r->is_chosen)
+    if (!move_needs_compare(core, service))
         return false;
     s->phase = PHASE_COMPARING;
     s->order = core->index;
@@ -164,4 +165,30 @@ void move_limits_spend(struct core *core, int32_t service)
         address_check_note_move(core, service);
     if (is_failure && s->target != s->from && (!s->is_observed || core->rules < RULES_HEALTH))
         common_cause_note_left(core, core_member(core, s->from)->node);
+}
+
+void move_finish(struct core *core, int32_t service, struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    if (effects != NULL && s->from != NONE && s->from != s->active && !s->is_observed &&
+        effects->moved_count < MOVED_MAX)
+        effects->moved[effects->moved_count++] =
+            (struct moved){s->from, s->active, (enum rule)s->cause};
+    s->placing_ms = 0;
+    move_forget_better(core, s);
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
+    journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is active on %s",
+                core_node_of(core, s->active)->name);
+    if (service_settings(s)->after_timeout_ms == 0)
+        return;
+    struct service_more *more = core_change_service(core, s);
+    if (more->after_order != 0)
+        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, service_name(s),
+                    "the hook after the previous move is still running; the next one runs at the "
+                    "same time");
+    more->after_order = core->index;
+    more->after_member = s->active;
+    more->after_ms = core->at_ms + service_settings(s)->after_timeout_ms + ORDER_SLACK_MS;
+    if (s->awaits_after)
+        move_set_phase(core, s, PHASE_VERIFYING, more->after_ms - core->at_ms);
 }

@@ -35,4 +35,7 @@ static inline void move_date(struct core *core, struct service *service)
     core_change_service(core, service)->moved_ms = core->at_ms;
 }
 
+/* Ends the move at its target, and begins the hook after it. */
+void move_finish(struct core *core, int32_t service, struct effects *effects);
+
 #endif

@@ -6,6 +6,8 @@
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
 
+#include <string.h>
+
 bool move_has_vips(const struct core *core, int32_t service)
 {
     for (int32_t i = core_service(core, service)->vips; i != NONE; i = core_vip(core, i)->next) {
@@ -50,6 +52,7 @@ void move_report_decision(const struct core *core, const struct service *s, cons
                     "%s%s: %s (rule %d, %s)", would,
                     replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
                         ? "promote it again"
+                    : cause == RULE_ORDERED    ? "stop it for a while"
                     : cause == RULE_ROLE_LEASE ? "activate it again"
                                                : "start it again, because no other member is fit",
                     why, cause, rule_name(cause));
@@ -105,7 +108,9 @@ bool move_is_whole(const struct core *core, const struct service *s)
     case PHASE_ACQUIRING_FIRST:
         return has_deadline && s->target != NONE;
     case PHASE_CLEARING:
-        return has_deadline;
+        return has_deadline || core->rules >= RULES_PLANNER;
+    case PHASE_WAITING:
+        return !has_deadline && s->target != NONE && core->rules >= RULES_PLANNER;
     case PHASE_STOPPING:
         return has_deadline && s->from != NONE;
     case PHASE_STARTING:
@@ -116,4 +121,32 @@ bool move_is_whole(const struct core *core, const struct service *s)
         break;
     }
     return false;
+}
+
+bool move_end_after_hook(struct core *core, struct service *s, const struct fact *f,
+                         struct effects *effects)
+{
+    uint64_t after = core_service_more(core, s)->after_order;
+    if (f->outcome.kind != ORDER_AFTER || after == 0 || after != f->outcome.order)
+        return false;
+    core_change_service(core, s)->after_order = 0;
+    move_report_outcome(s, f, effects);
+    return true;
+}
+
+bool move_awaits_outcome(const struct core *core, const struct service *s, const struct fact *f)
+{
+    enum order_kind kind = f->outcome.kind;
+    bool is_open = ((kind == ORDER_STOP || kind == ORDER_DEMOTE) && s->phase == PHASE_STOPPING) ||
+                   ((kind == ORDER_START || kind == ORDER_PROMOTE) && s->phase == PHASE_STARTING) ||
+                   (kind == ORDER_BEFORE && s->phase == PHASE_PREPARING);
+    int32_t asked = s->phase == PHASE_STOPPING ? s->from : s->target;
+    return is_open && s->order == f->outcome.order &&
+           strcmp(core_node_of(core, asked)->name, f->outcome.node) == 0;
+}
+
+bool move_needs_compare(const struct core *core, int32_t service)
+{
+    const struct replication *r = replication_of(core, service);
+    return r != NULL && !r->is_confirmed && !r->is_chosen;
 }

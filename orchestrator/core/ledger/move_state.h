@@ -30,4 +30,11 @@ static inline bool move_takes_vips(const struct service *service)
     return service->phase == PHASE_ACQUIRING || service->phase == PHASE_ACQUIRING_FIRST;
 }
 
+/* Both return whether the fact is the outcome of that hook, or of the open command. */
+bool move_end_after_hook(struct core *core, struct service *s, const struct fact *f,
+                         struct effects *effects);
+bool move_awaits_outcome(const struct core *core, const struct service *s, const struct fact *f);
+
+bool move_needs_compare(const struct core *core, int32_t service);
+
 #endif

@@ -2,15 +2,19 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
-#include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/detach.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -67,8 +71,8 @@ bool restart_has_old_verdict(const struct core *core, const struct member *m)
 }
 
 /* The service itself reports what holds its active member. */
-void restart_report_hold(const struct core *core, int32_t member, const struct decision *d,
-                         struct effects *effects)
+static void report_hold(const struct core *core, int32_t member, const struct decision *d,
+                        struct effects *effects)
 {
     const struct member *m = core_member(core, member);
     char name[ID_SIZE];
@@ -111,7 +115,7 @@ static void report_outcome(const struct core *core, int32_t member, const struct
 }
 
 bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
-                     struct effects *effects)
+                     restart_end_fn *end_restart, struct effects *effects)
 {
     const struct service *s = core_service(core, service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -129,9 +133,134 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             rejoin_outcome(core, i, f, effects);
         } else {
             report_outcome(core, i, f, effects);
-            life_cycle_of(core)->end_restart(core, i, f, effects);
+            end_restart(core, i, f, effects);
         }
         return true;
     }
     return false;
+}
+
+void restart_note_plan(struct core *core, int32_t member, const struct decision *d,
+                       struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    if (ledger_is_busy(m))
+        return;
+    report_hold(core, member, d, effects);
+    m->rule = (uint8_t)d->rule;
+    m->wake_ms = d->wake_ms;
+}
+
+void restart_report_observed(const struct core *core, const struct service *s, int32_t user,
+                             struct effects *effects)
+{
+    journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(core_service(core, user)),
+                "would stop it and the services that require it during the restart of %s "
+                "(rule %d, %s)",
+                service_name(s), RULE_ORDERED, rule_name(RULE_ORDERED));
+}
+
+void restart_note_cure(struct core *core, int32_t member, struct effects *effects)
+{
+    char name[ID_SIZE];
+    journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, member, name), "%s",
+                health_of_member(core, member).serving == SERVING_PARTLY
+                    ? "answers after the restart; its errors are still being counted"
+                    : "works again after the restart");
+    evidence_note_cure(core, member);
+}
+
+bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    if (m->step == STEP_STOPPING)
+        return unconfirmed_stop_advance(core, member, effects);
+    if (m->step == STEP_DETACHING)
+        return detach_advance(core, member, effects);
+    if (m->step == STEP_REJOINING)
+        return rejoin_advance(core, member, effects);
+    if (m->step != STEP_IDLE)
+        return false;
+    if ((instances_prepare_stop(core, member) &&
+         unconfirmed_stop_begin(core, member, wake_ms, effects)) ||
+        detach_begin(core, member, effects) || rejoin_begin(core, member, wake_ms, effects))
+        return true;
+    if (m->verdict <= STATE_WARNING && core_member_more(core, m)->tries > 0)
+        core_change_member(core, m)->tries = 0;
+    return false;
+}
+
+/* ---------------------------------------------------------------- under the planner */
+
+bool restart_is_open(const struct member *m)
+{
+    return m->step == STEP_CLEARING || m->step == STEP_RESTARTING || m->step == STEP_CONFIRMING;
+}
+
+/* No dependant starts on the old verdict of a member whose restart has not succeeded. */
+static void begin_confirm(struct core *core, struct member *m, bool has_succeeded)
+{
+    const struct service *s = core_service(core, m->service);
+    restart_set_step(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
+    if (!has_succeeded && s->has_users)
+        core_change_member(core, m)->is_restart_doubtful = true;
+}
+
+static void want_restart(struct core *core, const struct decision *d, struct effects *effects)
+{
+    struct member *m = core_member(core, d->target);
+    const struct service *s = core_service(core, m->service);
+    if (d->rule != RULE_OPERATOR)
+        restart_note_decision(core, d->target, effects);
+    for (int32_t i = NONE; s->is_observed && s->active == d->target &&
+                           (i = dependency_next_user(core, m->service, i)) != NONE;)
+        if (core_service(core, i)->active != NONE && service_has_stop(core_service(core, i)))
+            restart_report_observed(core, s, i, effects);
+    core_change_member(core, m)->order = core->index;
+    m->rule = (uint8_t)d->rule;
+    m->step = STEP_CLEARING;
+    m->wake_ms = NEVER_MS;
+}
+
+void restart_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    const struct decision *d = &step->decision;
+    struct member *m = core_member(core, d->target);
+    char name[ID_SIZE];
+    if (step->action == ACTION_DOUBT) {
+        evidence_expire(core, d->target);
+        m->rule = RULE_STALE;
+    } else if (step->action == ACTION_WANT_RESTART) {
+        want_restart(core, d, effects);
+    } else if (step->action == ACTION_RESTART) {
+        probe_note_start(core, d->target);
+        restart_begin_command(core, m);
+    } else if (step->action == ACTION_CONFIRM_RESTART) {
+        begin_confirm(core, m, m->step == STEP_CLEARING);
+    } else {
+        if (m->step == STEP_CLEARING && m->rule != RULE_OPERATOR) /* It has not taken place. */
+            budget_refund(&core_change_member(core, m)->restarts);
+        restart_set_step(core, m, STEP_IDLE, 0);
+        if (step->action == ACTION_END_CURED)
+            restart_note_cure(core, d->target, effects);
+        else if (d->text[0] != '\0')
+            journal_add(effects, SEVERITY_WARNING, EVENT_MEMBER,
+                        journal_member(core, d->target, name), "%s", d->text);
+    }
+}
+
+/* A failed command may have stopped the member, which only new results can show. */
+void restart_take_outcome(struct core *core, int32_t member, const struct fact *f,
+                          struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    enum order_result result = f->outcome.result;
+    bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
+                         core_service(core, m->service)->has_users;
+    if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
+        restart_set_step(core, m, STEP_IDLE, 0);
+        return;
+    }
+    begin_confirm(core, m, result == RESULT_DONE);
+    verdict_ask(core, m->checks, effects);
 }

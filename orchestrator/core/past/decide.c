@@ -33,22 +33,13 @@
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
-#include <string.h>
-
 /* Rule 5 in words: nobody is fit, and why not each. */
 static void settle_no_candidate(const struct core *core, int32_t service, int32_t except,
                                 struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
-    char text[LINE_SIZE] = "";
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        char reason[TEXT_SIZE];
-        if (i == except || core_is_fit(core, i, reason))
-            continue;
-        size_t used = strlen(text);
-        text_format(text + used, sizeof(text) - used, "%s%s", used > 0 ? _(", and ") : "", reason);
-    }
-    if (text[0] == '\0')
+    char text[LINE_SIZE];
+    if (fit_explain_none(core, s, except, text)[0] == '\0')
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit");
     else
         rule_decide(d, trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);

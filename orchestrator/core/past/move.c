@@ -16,6 +16,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/causes.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
@@ -39,35 +40,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
-#include <string.h>
-
 /* ---------------------------------------------------------------- the end, and the beginning */
-
-static void end_move(struct core *core, int32_t service, struct effects *effects)
-{
-    struct service *s = core_service(core, service);
-    if (effects != NULL && s->from != NONE && s->from != s->active && !s->is_observed &&
-        effects->moved_count < MOVED_MAX)
-        effects->moved[effects->moved_count++] =
-            (struct moved){s->from, s->active, (enum rule)s->cause};
-    s->placing_ms = 0;
-    move_forget_better(core, s);
-    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
-    journal_add(effects, SEVERITY_INFO, EVENT_SERVICE, service_name(s), "is active on %s",
-                core_node_of(core, s->active)->name);
-    if (service_settings(s)->after_timeout_ms == 0)
-        return;
-    struct service_more *more = core_change_service(core, s);
-    if (more->after_order != 0)
-        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, service_name(s),
-                    "the hook after the previous move is still running; the next one runs at the "
-                    "same time");
-    more->after_order = core->index;
-    more->after_member = s->active;
-    more->after_ms = core->at_ms + service_settings(s)->after_timeout_ms + ORDER_SLACK_MS;
-    if (s->awaits_after)
-        move_set_phase(core, s, PHASE_VERIFYING, more->after_ms - core->at_ms);
-}
 
 static void begin_acquire(struct core *core, struct service *s, enum phase phase)
 {
@@ -418,7 +391,7 @@ static void begin_verify(struct core *core, int32_t service, struct effects *eff
 {
     struct service *s = core_service(core, service);
     if (service_settings(s)->restart_grace_ms == 0) {
-        end_move(core, service, effects);
+        move_finish(core, service, effects);
         return;
     }
     move_set_phase(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
@@ -472,10 +445,10 @@ static bool advance_verifying(struct core *core, int32_t service, struct effects
     struct service *s = core_service(core, service);
     const struct member *m = core_member(core, s->target);
     char text[TEXT_SIZE];
-    if (s->awaits_after && s->deadline_ms == core_service_more(core, s)->after_ms)
+    if (ledger_awaits_hook(core, s))
         return advance_hook(core, s);
     if (m->verdict <= STATE_WARNING || restart_order_find_waiting(core, service) != NONE) {
-        end_move(core, service, effects);
+        move_finish(core, service, effects);
         return true;
     }
     if (core->at_ms < s->deadline_ms)
@@ -489,7 +462,7 @@ static bool advance_verifying(struct core *core, int32_t service, struct effects
     journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
                 "its checks have not confirmed yet that it works on %s; %s",
                 core_node_of(core, s->target)->name, verdict_explain_member(core, s->target, text));
-    end_move(core, service, effects);
+    move_finish(core, service, effects);
     return true;
 }
 
@@ -542,6 +515,7 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
         return advance_acquiring(core, service, effects);
     case PHASE_VERIFYING:
         return advance_verifying(core, service, effects);
+    case PHASE_WAITING:
     case PHASE_COUNT:
         break;
     }
@@ -565,18 +539,9 @@ bool move_outcome(struct core *core, int32_t service, const struct fact *f, stru
     struct service *s = core_service(core, service);
     enum order_kind kind = f->outcome.kind;
     bool is_done = f->outcome.result == RESULT_DONE;
-    uint64_t after = core_service_more(core, s)->after_order;
-    if (kind == ORDER_AFTER && after != 0 && after == f->outcome.order) {
-        core_change_service(core, s)->after_order = 0;
-        move_report_outcome(s, f, effects);
+    if (move_end_after_hook(core, s, f, effects))
         return true;
-    }
-    bool is_open = ((kind == ORDER_STOP || kind == ORDER_DEMOTE) && s->phase == PHASE_STOPPING) ||
-                   ((kind == ORDER_START || kind == ORDER_PROMOTE) && s->phase == PHASE_STARTING) ||
-                   (kind == ORDER_BEFORE && s->phase == PHASE_PREPARING);
-    int32_t asked = s->phase == PHASE_STOPPING ? s->from : s->target;
-    if (!is_open || s->order != f->outcome.order ||
-        strcmp(core_node_of(core, asked)->name, f->outcome.node) != 0)
+    if (!move_awaits_outcome(core, s, f))
         return false;
     move_report_outcome(s, f, effects);
     if (kind == ORDER_BEFORE)

@@ -7,15 +7,10 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/restart_record.h"
-#include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/past/restart_order.h"
-#include "orchestrator/core/recovery/instances.h"
-#include "orchestrator/core/replication/detach.h"
-#include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
-#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 static void begin_confirm(struct core *core, struct member *m, bool has_succeeded)
@@ -53,10 +48,7 @@ static void begin_restart(struct core *core, int32_t member, struct effects *eff
     restart_note_decision(core, member, effects);
     restart_begin_steps(core, member);
     for (int32_t i = NONE; s->is_observed && (i = next_to_stop(core, member, i)) != NONE;)
-        journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(core_service(core, i)),
-                    "would stop it and the services that require it during the restart of %s "
-                    "(rule %d, %s)",
-                    service_name(s), RULE_ORDERED, rule_name(RULE_ORDERED));
+        restart_report_observed(core, s, i, effects);
 }
 
 static void end_steps(struct core *core, int32_t member)
@@ -78,12 +70,8 @@ static void end_restart(struct core *core, int32_t member, enum severity severit
 
 static void end_cured(struct core *core, int32_t member, struct effects *effects)
 {
-    bool has_share = health_of_member(core, member).serving == SERVING_PARTLY;
-    end_restart(core, member, SEVERITY_INFO,
-                has_share ? "answers after the restart; its errors are still being counted"
-                          : "works again after the restart",
-                effects);
-    evidence_note_cure(core, member);
+    end_steps(core, member);
+    restart_note_cure(core, member, effects);
 }
 
 /* A new policy may have taken the command away. */
@@ -106,26 +94,21 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    int64_t stop_ms = NEVER_MS;
+    if (restart_review(core, member, &stop_ms, effects))
+        return true;
     bool works = m->verdict == STATE_OK || m->verdict == STATE_WARNING;
     bool is_over = core->at_ms >= m->wake_ms;
     switch ((enum step)m->step) {
     case STEP_IDLE: {
         struct decision d;
-        int64_t stop_ms = NEVER_MS;
-        if ((instances_prepare_stop(core, member) &&
-             unconfirmed_stop_begin(core, member, &stop_ms, effects)) ||
-            detach_begin(core, member, effects) || rejoin_begin(core, member, &stop_ms, effects))
-            return true;
-        if (works && core_member_more(core, m)->tries > 0)
-            core_change_member(core, m)->tries = 0;
         decide_member(core, member, NULL, &d);
         if (d.acts && restart_needs_new_result(core, member)) {
             evidence_expire(core, member);
             decide_member(core, member, NULL, &d);
         }
-        restart_report_hold(core, member, &d, effects);
-        m->rule = (uint8_t)d.rule;
-        m->wake_ms = d.wake_ms < stop_ms ? d.wake_ms : stop_ms;
+        rule_wake(&d, stop_ms);
+        restart_note_plan(core, member, &d, effects);
         if (d.acts)
             begin_restart(core, member, effects);
         return d.acts;
@@ -154,11 +137,9 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
             return false;
         return true;
     case STEP_STOPPING:
-        return unconfirmed_stop_advance(core, member, effects);
     case STEP_DETACHING:
-        return detach_advance(core, member, effects);
     case STEP_REJOINING:
-        return rejoin_advance(core, member, effects);
+        return false;
     }
     NEVER("a step that is none");
 }

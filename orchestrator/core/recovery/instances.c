@@ -31,7 +31,7 @@ static const struct service *service_of(const struct core *core, int32_t member)
 static enum instance_state instance_of(const struct core *core, int32_t member)
 {
     if (member == NONE || !probe_applies(core, core_member(core, member)->service) ||
-        core_node_of(core, member)->fence == FENCE_DONE)
+        node_is_off(core_node_of(core, member)))
         return INSTANCE_ABSENT;
     return (enum instance_state)probe_of(core, member)->instance;
 }
@@ -46,7 +46,7 @@ static bool is_being_probed(const struct core *core, int32_t member)
 {
     return instance_of(core, member) == INSTANCE_UNPROBED &&
            probe_of(core, member)->failure[0] == '\0' &&
-           core_node_of(core, member)->reach != REACH_DOWN &&
+           !node_is_unreachable(core_node_of(core, member)) &&
            !core_node_of(core, member)->is_seen_only;
 }
 
@@ -62,7 +62,7 @@ bool instances_may_exist(const struct core *core, const struct service *s)
 static bool has_address(const struct core *core, int32_t member)
 {
     if (member == NONE || !probe_of(core, member)->has_address ||
-        core_node_of(core, member)->reach != REACH_UP)
+        !node_is_reached(core_node_of(core, member)))
         return false;
     for (int32_t i = service_of(core, member)->vips; i != NONE; i = core_vip(core, i)->next)
         if (core_vip(core, i)->phase == VIP_HELD)
@@ -228,8 +228,7 @@ bool instances_is_heir(const struct core *core, int32_t member)
         return false;
     const struct member *active = core_member(core, s->active);
     return active->verdict == STATE_CRITICAL && !ledger_is_busy(active) &&
-           core_node(core, active->node)->reach == REACH_UP &&
-           rank_members(core, s).best == member &&
+           node_is_reached(core_node(core, active->node)) && rank_members(core, s).best == member &&
            core_member_more(core, core_member(core, member))->unconfirmed_stop_ms == 0 &&
            core_is_fit(core, member, NULL);
 }
@@ -264,7 +263,7 @@ static const char *find_obstacle(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
     struct decision unused;
-    if (node->reach == REACH_DOWN || node->is_seen_only)
+    if (node_is_unreachable(node) || node->is_seen_only)
         return _("unreachable over SSH");
     if (instance_of(core, member) == INSTANCE_UNPROBED)
         return is_being_probed(core, member) ? NULL : probe_of(core, member)->failure;
@@ -331,7 +330,7 @@ static void describe_rival(const struct core *core, int32_t member, char text[LI
     const struct service *s = service_of(core, member);
     char obstacle[LINE_SIZE / 2];
     text_copy_words(obstacle, sizeof(obstacle), find_obstacle(core, member));
-    if (node->reach == REACH_DOWN)
+    if (node_is_unreachable(node))
         text_format(text, LINE_SIZE,
                     _("it may be active on %s, which is unreachable over SSH; if that is off, run "
                       "'ephorctl fence %s --done'"),
@@ -401,7 +400,7 @@ bool instances_refuse_move(struct core *core, int32_t target, const struct fact 
                     "declared stopped on %s by %s", core_node_of(core, i)->name, f->request.author);
         /* Without a monitor, nothing else would correct a declaration that is wrong. */
         bool needs_stop = may_be_active(core, i) && probe_of(core, i)->monitor == MONITOR_NONE;
-        if (core_node_of(core, i)->reach == REACH_UP && !needs_stop)
+        if (node_is_reached(core_node_of(core, i)) && !needs_stop)
             unconfirmed_stop_forget(core, i);
         else
             unconfirmed_stop_note(core, i);
@@ -423,7 +422,7 @@ enum state instances_problem(const struct core *core, int32_t service, char text
     }
     FOR_EACH_MEMBER (s, i) {
         bool is_found =
-            instance_of(core, i) == INSTANCE_FOUND && core_node_of(core, i)->reach == REACH_UP;
+            instance_of(core, i) == INSTANCE_FOUND && node_is_reached(core_node_of(core, i));
         if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING || s->is_observed ||
             (!is_found && s->fencing == FENCING_NONE))
             continue;

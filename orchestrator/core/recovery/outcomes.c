@@ -166,7 +166,7 @@ static bool command_outcome(struct core *core, const struct fact *f, struct effe
     stale_service(core, service);
     if (f->outcome.kind == ORDER_ARM)
         return role_lease_note_arming(core, core_service(core, service), f, effects);
-    return restart_outcome(core, service, f, effects) ||
+    return restart_outcome(core, service, f, life_cycle_of(core)->end_restart, effects) ||
            life_cycle_of(core)->take_outcome(core, service, f, effects);
 }
 

@@ -212,7 +212,8 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     struct member_probe *p = change(core, member);
-    bool is_managed = s->active == member && !s->is_observed;
+    p->has_booted &= s->active == member && p->instance != INSTANCE_FOUND;
+    bool is_managed = s->active == member && !s->is_observed && !p->has_booted;
     if (is_managed &&
         (p->instance != INSTANCE_ABSENT || (p->monitor == MONITOR_NONE && ledger_is_moving(s))))
         set_instance(core, member, INSTANCE_MANAGED, effects);
@@ -234,12 +235,31 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
         judge_without_monitor(core, member, effects);
 }
 
+/* By then, the position of a replica that has booted was read again. */
+static int64_t probe_read_ms(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return probe_of(core, member)->begun_ms + r->interval_ms + r->position_timeout_ms;
+}
+
+bool probe_is_awaited(const struct core *core, int32_t member)
+{
+    const struct member_probe *p = probe_of(core, member);
+    if (replication_of(core, core_member(core, member)->service) != NULL)
+        return core->at_ms < probe_read_ms(core, member);
+    return p->instance == INSTANCE_UNPROBED && p->failure[0] == '\0';
+}
+
 /* A second primary is demoted only soon after its boot. A later one was promoted by a person, and
  * may have the writes that count. */
 static void review_replica(struct core *core, const struct replication *r, int32_t member)
 {
     const struct service *s = core_service(core, r->service);
     struct member_probe *p = change(core, member);
+    p->has_booted &= s->active == member &&
+                     (core->at_ms < probe_read_ms(core, member) ||
+                      replication_replica(core, r, member)->position.role == POSITION_STANDBY ||
+                      !replication_replica(core, r, member)->position.is_known);
     if (p->instance == INSTANCE_UNPROBED) {
         p->instance = INSTANCE_MANAGED;
         p->due_ms = s->active == NONE ? 0 : core->at_ms + BOOTING_MS;
@@ -265,11 +285,13 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
          i++) {
         uint8_t before = probe_of(core, i)->instance;
+        bool had_booted = probe_of(core, i)->has_booted;
         if (r != NULL)
             review_replica(core, r, i);
         else
             review_member(core, i, effects);
-        is_changed |= probe_of(core, i)->instance != before;
+        is_changed |=
+            probe_of(core, i)->instance != before || probe_of(core, i)->has_booted != had_booted;
     }
     return is_changed;
 }
@@ -278,6 +300,9 @@ int64_t probe_next_ms(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     int64_t next_ms = NEVER_MS;
+    if (replication_of(core, service) != NULL && s->active != NONE &&
+        probe_of(core, s->active)->has_booted && probe_is_awaited(core, s->active))
+        return probe_read_ms(core, s->active);
     if (!probe_applies(core, service))
         return next_ms;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -291,6 +316,12 @@ int64_t probe_next_ms(const struct core *core, int32_t service)
 }
 
 /* ---------------------------------------------------------------- events */
+
+void probe_note_start(struct core *core, int32_t member)
+{
+    if (probe_of(core, member)->has_booted)
+        change(core, member)->has_booted = false;
+}
 
 void probe_note_address(struct core *core, int32_t member, bool has_address)
 {
@@ -369,6 +400,10 @@ void probe_note_boot(struct core *core, int32_t node)
         if (loses_role) {
             change(core, i)->instance = INSTANCE_ABSENT;
             change(core, i)->monitor = MONITOR_NONE;
+        } else if (core->rules >= RULES_PLANNER) {
+            change(core, i)->begun_ms = core->at_ms;
+            change(core, i)->has_booted =
+                core_service(core, core_member(core, i)->service)->has_users;
         }
         note_change(core, i);
     }

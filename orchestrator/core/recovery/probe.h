@@ -39,10 +39,14 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects);
 int64_t probe_next_ms(const struct core *core, int32_t service);
 void probe_outcome(struct core *core, const struct fact *f, struct effects *effects);
 
+void probe_note_start(struct core *core, int32_t member);
 void probe_note_address(struct core *core, int32_t member, bool has_address);
 /* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f);
 void probe_note_boot(struct core *core, int32_t node);
+
+/* Is it still to be seen whether a member with has_booted runs? */
+bool probe_is_awaited(const struct core *core, int32_t member);
 
 /* Has this active member booted since its promotion? */
 bool probe_has_lost_role(const struct core *core, int32_t member);

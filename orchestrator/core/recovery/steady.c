@@ -3,7 +3,6 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/life_cycle.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
@@ -120,14 +119,13 @@ bool steady_keep_vips(struct core *core, int32_t service, struct effects *effect
 }
 
 /* Rules 46 and 47: what is open stands still, and at most an address returns to its place. */
-void steady_settle_held(struct core *core, int32_t service, struct effects *effects)
+void steady_settle_held(struct core *core, int32_t service, const struct decision *d,
+                        struct effects *effects)
 {
     struct service *s = core_service(core, service);
-    struct decision d;
     bool grants;
-    life_cycle_of(core)->decide(core, service, NULL, &d);
-    report_hold(s, &d, effects);
-    s->rule = (uint8_t)d.rule;
+    report_hold(s, d, effects);
+    s->rule = (uint8_t)d->rule;
     data_hold_postpone(core, s, false);
     s->wake_ms = data_hold_may_restore(core, service)
                      ? steady_align_vips(core, service, &grants, effects)

@@ -14,6 +14,7 @@ bool steady_keep_vips(struct core *core, int32_t service, struct effects *effect
 int64_t steady_align_vips(struct core *core, int32_t service, bool *grants,
                           struct effects *effects);
 
-void steady_settle_held(struct core *core, int32_t service, struct effects *effects);
+void steady_settle_held(struct core *core, int32_t service, const struct decision *d,
+                        struct effects *effects);
 
 #endif

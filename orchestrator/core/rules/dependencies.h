@@ -17,6 +17,12 @@ int32_t dependency_head(const struct core *core, int32_t service);
 /* The followers of a head one by one: the next after `i`, or NONE. Begin with NONE. */
 int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t i);
 
+/* The head comes first, and then its followers. */
+static inline int32_t dependency_next_of_group(const struct core *core, int32_t head, int32_t i)
+{
+    return dependency_next_follower(core, head, i == head ? NONE : i);
+}
+
 /* Is this follower being stopped because its head fails over from the same node? Once the head has
  * arrived, that only holds for a follower that is down. */
 bool dependency_follows_failover(const struct core *core, const struct service *s);

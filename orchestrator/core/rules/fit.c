@@ -75,7 +75,7 @@ static int64_t avoided_until_ms(const struct core *core, int32_t member)
 }
 
 /* Could something begin there, whatever its checks say? */
-static bool can_begin(const struct core *core, int32_t member, char *reason)
+static bool can_begin(const struct core *core, int32_t member, bool is_return, char *reason)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
@@ -87,7 +87,7 @@ static bool can_begin(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "%s is frozen: %s", node->name, node->frozen);
     if (pause != NULL)
         return refuse(reason, "%s", pause_text(core, pause, text));
-    if (node->in_maintenance && !planned_move_undoes_drain(core, member))
+    if (node->in_maintenance && !is_return && !planned_move_undoes_drain(core, member))
         return refuse(reason, "%s is in maintenance", node->name);
     if (shutdown_has_begun(node))
         return refuse(reason,
@@ -250,7 +250,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     const struct member *m = core_member(core, member);
     bool is_everywhere = core_service(core, m->service)->run == RUN_EVERYWHERE;
     char text[TEXT_SIZE];
-    if (!can_begin(core, member, reason))
+    if (!can_begin(core, member, false, reason))
         return false;
     if (m->verdict <= STATE_WARNING && needs_result(core, member) &&
         probation_hides_result(core, m->checks) && !core_is_active(core, member))
@@ -272,7 +272,7 @@ static uint32_t size_of_set(const struct core *core, int32_t head)
     return size;
 }
 
-static bool has_room(const struct core *core, int32_t member, char *reason)
+bool fit_has_room(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
@@ -301,7 +301,7 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
         int32_t own = dependency_member_on(core, i, m->node);
         char why[TEXT_SIZE];
         text_copy(why, sizeof(why), _("it has no member there"));
-        if (own != NONE && stands_alone(core, own, why) && has_room(core, own, why))
+        if (own != NONE && stands_alone(core, own, why) && fit_has_room(core, own, why))
             continue;
         return refuse(reason, "%s could not move with it to %s, since %s", name_of(core, i),
                       core_node(core, m->node)->name, why);
@@ -313,14 +313,33 @@ bool core_is_fit(const struct core *core, int32_t member, char *reason)
 {
     if (reason != NULL)
         reason[0] = '\0';
-    return stands_alone(core, member, reason) && has_room(core, member, reason) &&
+    return stands_alone(core, member, reason) && fit_has_room(core, member, reason) &&
            can_come_along(core, member, reason);
+}
+
+bool fit_can_return(const struct core *core, int32_t member)
+{
+    return can_begin(core, member, true, NULL) && fit_has_room(core, member, NULL);
+}
+
+const char *fit_explain_none(const struct core *core, const struct service *s, int32_t except,
+                             char text[LINE_SIZE])
+{
+    text[0] = '\0';
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        char reason[TEXT_SIZE];
+        if (i == except || core_is_fit(core, i, reason))
+            continue;
+        size_t used = strlen(text);
+        text_format(text + used, LINE_SIZE - used, "%s%s", used > 0 ? _(", and ") : "", reason);
+    }
+    return text;
 }
 
 bool fit_is_again(const struct core *core, int32_t member)
 {
-    return can_begin(core, member, NULL) && flaps_until_ms(core, member) == 0 &&
-           has_room(core, member, NULL) && can_come_along(core, member, NULL);
+    return can_begin(core, member, false, NULL) && flaps_until_ms(core, member) == 0 &&
+           fit_has_room(core, member, NULL) && can_come_along(core, member, NULL);
 }
 
 /* ---------------------------------------------------------------- readiness */

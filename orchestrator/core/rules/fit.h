@@ -17,6 +17,17 @@ bool fit_is_unmeasured(const struct core *core, int32_t member);
  * own checks say. */
 bool fit_is_again(const struct core *core, int32_t member);
 
+/* Could a move be undone by a start there? Maintenance and its stopped instance do not forbid that.
+ */
+bool fit_can_return(const struct core *core, int32_t member);
+
+/* Do the capacity of its node and `apart` allow it there? `reason` may be NULL. */
+bool fit_has_room(const struct core *core, int32_t member, char *reason);
+
+/* Writes why each member but `except` is not fit. */
+const char *fit_explain_none(const struct core *core, const struct service *s, int32_t except,
+                             char text[LINE_SIZE]);
+
 /* Returns the fit member with the highest priority (the first of equals), without `except`, or
  * NONE. Members in the site of the service come first. */
 int32_t fit_best(const struct core *core, int32_t service, int32_t except);

@@ -16,12 +16,6 @@
 enum { RETRY_MS = 60000, UNDONE_MAX = 5 };
 enum { EXPORT_KNOWN_MS = 30000 }; /* By then, a new holder has reported on its export. */
 
-/* The head comes first, and then its followers. */
-static int32_t next_service(const struct core *core, int32_t head, int32_t service)
-{
-    return dependency_next_follower(core, head, service == head ? NONE : service);
-}
-
 struct vip *planned_move_next_vip(const struct core *core, int32_t head, const struct vip *after)
 {
     int32_t service = after == NULL ? head : after->service;
@@ -30,7 +24,7 @@ struct vip *planned_move_next_vip(const struct core *core, int32_t head, const s
         for (; i != NONE; i = core_vip(core, i)->next)
             if (core_vip(core, i)->has_provider)
                 return core_vip(core, i);
-        service = next_service(core, head, service);
+        service = dependency_next_of_group(core, head, service);
         if (service == NONE)
             break;
         i = core_service(core, service)->vips;
@@ -59,7 +53,7 @@ static int32_t find_origin(const struct core *core, int32_t head, enum rule rule
     if (s->active == NONE || s->is_observed)
         return NONE;
     int32_t node = core_member(core, s->active)->node;
-    for (int32_t i = head; i != NONE; i = next_service(core, head, i))
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i))
         if (!planned_move_is_optional(core, i, node, rule))
             return NONE;
     return node;
@@ -128,7 +122,7 @@ bool planned_move_waits(const struct core *core, int32_t service, int32_t target
     bool may_stay = rule != RULE_OPERATOR && planned_move_is_optional(core, service, node, rule);
     bool may_all_stay = find_origin(core, service, rule) != NONE;
     for (int32_t i = service; i != NONE && may_all_stay && target != NONE;
-         i = next_service(core, service, i))
+         i = dependency_next_of_group(core, service, i))
         if (planned_move_lacks_route(core, i, node, core_member(core, target)->node, rule, trace,
                                      d))
             return true;
@@ -214,7 +208,7 @@ static bool is_home(const struct core *core, int32_t head, const struct vip *vip
 {
     if (core_service(core, head)->is_spread)
         return vip->phase == VIP_HELD && !is_away(vip);
-    for (int32_t i = head; i != NONE; i = next_service(core, head, i)) {
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i)) {
         const struct service *s = core_service(core, i);
         if (ledger_is_moving(s) || s->active == NONE ||
             core_member(core, s->active)->node != vip->provider.origin)

@@ -1,5 +1,5 @@
 /* Rule 53: a move away from a member that serves is worth nothing unless clients can follow. It
- * waits while a provider fails, and is undone if one fails on the way. way_back.h decides that
+ * waits while a provider fails, and is undone if one fails on the way. way_back.h finds that
  * return.
  *
  * Services that belong together are judged together. Addresses that are spread are judged alone. */

@@ -90,5 +90,7 @@ void restart_request(struct core *core, const struct fact *f, struct effects *ef
     journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, name, "restart requested by %s%s%s",
                 f->request.author, f->request.reason[0] ? ": " : "", f->request.reason);
     journal_reply(effects, true, "restarting %s%s", name,
-                  ledger_running(m) == COMMAND_CLEAR ? " and the services that require it" : "");
+                  ledger_running(m) == COMMAND_CLEAR && core_service(core, m->service)->has_users
+                      ? " and the services that require it"
+                      : "");
 }

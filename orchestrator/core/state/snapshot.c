@@ -176,7 +176,8 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_budget(v, &more.restarts);
     visit_u8(v, &m->rule, RULE_COUNT);
     visit_deadline(v, &m->wake_ms);
-    if (v->mode == VISIT_READ && ledger_is_busy(m) != (deadline_ms != NEVER_MS))
+    if (v->mode == VISIT_READ && ledger_is_busy(m) != (deadline_ms != NEVER_MS) &&
+        ledger_running(m) != COMMAND_CLEAR)
         v->failed = true;
     if (v->mode == VISIT_READ && ledger_is_busy(m))
         m->wake_ms = deadline_ms;

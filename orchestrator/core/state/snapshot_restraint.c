@@ -32,7 +32,7 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
 {
     struct member_probe probe = core_member_more(core, m)->probe;
     bool has_any = probe.instance != INSTANCE_UNPROBED || probe.begun_ms != 0 ||
-                   probe.due_ms != 0 || probe.has_address || probe.is_new;
+                   probe.due_ms != 0 || probe.has_address || probe.is_new || probe.has_booted;
     visit_bool(v, &has_any);
     if (!has_any)
         return;
@@ -45,6 +45,8 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &probe.has_address);
     visit_bool(v, &probe.is_new);
     visit_bool(v, &probe.was_down);
+    if (core->rules >= RULES_PLANNER)
+        visit_bool(v, &probe.has_booted);
     visit_text(v, probe.failure, sizeof(probe.failure));
     if (v->mode == VISIT_READ)
         core_change_member(core, m)->probe = probe;

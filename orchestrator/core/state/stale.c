@@ -116,6 +116,7 @@ static void link_ties(struct core *core)
                 s->is_apart = other->is_apart = true;
             if (dependency_holds_actions(core, i, ties[t]))
                 other->is_needed = true;
+            other->has_users |= ties[t].kind == DEPENDENCY_REQUIRES;
             other->has_followers |= ties[t].kind == DEPENDENCY_TOGETHER;
         }
     }

@@ -1,0 +1,476 @@
+#include "orchestrator/core/ledger/move_record.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/move_place.h"
+#include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/isolation.h"
+#include "orchestrator/core/recovery/move_compare.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+#include <string.h>
+
+static int32_t number_of(const struct core *core, const struct service *s)
+{
+    return (int32_t)(s - core_service(core, 0));
+}
+
+static void open_command(struct core *core, struct service *s, enum phase phase, int64_t timeout_ms)
+{
+    s->order = core->index;
+    move_set_phase(core, s, phase, timeout_ms + ORDER_SLACK_MS);
+}
+
+/* ---------------------------------------------------------------- goals */
+
+static void set_target(struct core *core, struct service *s, int32_t target)
+{
+    move_look_around(core, s->target);
+    s->target = target;
+    move_look_around(core, target);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        instances_prepare_stop(core, i);
+}
+
+static bool is_flapping_cause(enum rule cause)
+{
+    return cause == RULE_MOVE || cause == RULE_DENIED || cause_has(cause, MOVE_IS_TRIAL);
+}
+
+/* A service that only pauses for another one does not move, so it needs no hook. */
+static bool needs_hook(const struct service *s)
+{
+    return service_settings(s)->before_timeout_ms > 0 && s->target != NONE &&
+           (s->target != s->from || s->cause != RULE_ORDERED);
+}
+
+/* For a request, is_stop_failed means that a person has declared the service stopped. */
+static void set_goal(struct core *core, struct service *s, const struct decision *d,
+                     struct effects *effects)
+{
+    int32_t service = number_of(core, s);
+    bool is_requested = d->rule == RULE_OPERATOR;
+    s->is_stop_failed = is_requested && (s->is_stop_failed ||
+                                         (s->active != NONE && decide_is_stuck(core, service)));
+    if (!is_requested)
+        move_compare_prepare(core, service, NULL);
+    move_compare_reset(core, service);
+    site_note_move(core, s, d->rule);
+    planned_move_note(core, service, d->rule);
+    isolation_forget(core, s);
+    s->from = s->active;
+    s->cause = (uint8_t)d->rule;
+    s->order = core->index;
+    s->target = d->target;
+    core->moves += s->from != NONE && s->target != NONE && d->rule != RULE_ORDERED;
+    if (s->from != NONE && is_flapping_cause(d->rule))
+        move_date(core, s);
+    move_limits_spend(core, service);
+    move_report_decision(core, s, d->text, effects);
+    if (s->is_observed) {
+        move_observe(core, service);
+        if (s->from == NONE)
+            instances_note_placement(core, service, effects);
+        return;
+    }
+    if (needs_hook(s))
+        open_command(core, s, PHASE_PREPARING, service_settings(s)->before_timeout_ms);
+    else
+        move_set_phase(core, s, PHASE_CLEARING, NEVER_MS);
+    set_target(core, s, d->target);
+}
+
+/* No instance is active, so what was compared has to be read again. */
+static void note_stopped(struct core *core, struct service *s)
+{
+    move_compare_reset(core, number_of(core, s));
+    s->is_stop_failed = false;
+    if (s->target == NONE)
+        move_set_active(core, s, NONE);
+    move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
+}
+
+static void drop_goal(struct core *core, struct service *s)
+{
+    probe_note_dropped_target(core, number_of(core, s));
+    set_target(core, s, NONE);
+    note_stopped(core, s);
+}
+
+static void return_to_origin(struct core *core, struct service *s)
+{
+    move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
+    set_target(core, s, NONE);
+}
+
+static void redirect(struct core *core, struct service *s, const struct decision *d,
+                     struct effects *effects)
+{
+    journal_add(effects, SEVERITY_INFO, EVENT_DECISION, service_name(s),
+                "goes to %s instead: %s (rule %d, %s)", core_node_of(core, d->target)->name,
+                d->text, d->rule, rule_name(d->rule));
+    journal_identify(effects, d->rule, "", core_node_of(core, d->target)->name);
+    s->cause = (uint8_t)d->rule;
+    set_target(core, s, d->target);
+    if (ledger_progress(s) == GOAL_BETWEEN)
+        note_stopped(core, s);
+}
+
+/* A move that has stopped nothing costs no budget, which a failover may need. */
+static void abandon(struct core *core, struct service *s, const struct decision *d,
+                    struct effects *effects)
+{
+    bool has_stopped = ledger_progress(s) == GOAL_BETWEEN;
+    enum rule cause = (enum rule)s->cause;
+    journal_add(effects, cause == RULE_ORDERED ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD,
+                service_name(s), "%s (rule %d, %s): %s", has_stopped ? "not started" : "not moved",
+                d->rule, rule_name(d->rule), d->text);
+    journal_identify(effects, d->rule, "", "");
+    if (!has_stopped && s->from != NONE && (is_flapping_cause(cause) || cause == RULE_FAILBACK))
+        budget_refund(&core_change_service(core, s)->moves);
+    if (has_stopped)
+        drop_goal(core, s);
+    else
+        return_to_origin(core, s);
+}
+
+static void avoid_target(struct core *core, const struct service *s)
+{
+    int32_t head = dependency_head(core, number_of(core, s));
+    const int32_t members[] = {
+        s->target, dependency_member_on(core, head, core_member(core, s->target)->node)};
+    for (int i = 0; i < 2; i++)
+        if (members[i] != NONE)
+            core_change_member(core, core_member(core, members[i]))->avoid_until_ms =
+                core->at_ms + AVOID_MS;
+    stale_service(core, head);
+}
+
+/* An instance that may have been started has to be stopped, as if the service moved away from it.
+ */
+static void give_up(struct core *core, struct service *s, bool may_run, const char *why,
+                    struct effects *effects)
+{
+    journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s), "%s did not take over: %s",
+                core_node_of(core, s->target)->name, why);
+    avoid_target(core, s);
+    if (!may_run) {
+        drop_goal(core, s);
+        return;
+    }
+    s->from = s->active;
+    s->order = core->index;
+    isolation_forget(core, s);
+    set_target(core, s, NONE);
+    move_set_phase(core, s, PHASE_CLEARING, NEVER_MS);
+}
+
+void move_note_failure(struct core *core, int32_t service, const char *why, struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    give_up(core, s, ledger_progress(s) >= GOAL_STARTING, why, effects);
+}
+
+/* ---------------------------------------------------------------- the old instance */
+
+static void clear(struct core *core, struct service *s, struct effects *effects)
+{
+    if (s->phase == PHASE_PREPARING)
+        journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, service_name(s),
+                    "the hook before the move did not end in time; the move continues");
+    if (ledger_progress(s) == GOAL_BETWEEN)
+        move_set_active(core, s, s->from);
+    move_set_phase(core, s, PHASE_CLEARING, NEVER_MS);
+}
+
+static void stop(struct core *core, struct service *s, struct effects *effects)
+{
+    if (s->order != core->index) /* Otherwise this entry has told the decision. */
+        journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
+                    s->run == RUN_ACTIVE ? "stop" : "demote", core_node_of(core, s->from)->name);
+    open_command(core, s, PHASE_STOPPING, service_settings(s)->stop_timeout_ms);
+}
+
+static void assume_stop(struct core *core, struct service *s, const char *why,
+                        struct effects *effects)
+{
+    if (why[0] != '\0')
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "may still run on %s (%s); the move continues, because the policy sets fencing "
+                    "= \"none\"",
+                    core_node_of(core, s->from)->name, why);
+    unconfirmed_stop_note(core, s->from);
+    note_stopped(core, s);
+}
+
+static void fence(struct core *core, struct service *s, const char *why, struct effects *effects)
+{
+    core->is_fence_stale = true;
+    move_set_phase(core, s, PHASE_FENCING, NEVER_MS);
+    journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                "may still run on %s (%s), which has to be switched off first",
+                core_node_of(core, s->from)->name, why);
+}
+
+static void keep(struct core *core, struct service *s, const char *why, struct effects *effects)
+{
+    s->is_stop_failed = true;
+    s->order = core->index;
+    unconfirmed_stop_count_failure(core, core_member(core, s->from));
+    core->moves++;
+    move_date(core, s); /* The next try has to wait. */
+    return_to_origin(core, s);
+    journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
+                "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
+                core_node_of(core, s->from)->name, why);
+    journal_identify(effects, RULE_STOP_FAILED, "", "");
+}
+
+/* Failed stops that have held up another service stay counted, or that would try again at once. */
+void move_note_calm(struct core *core, int32_t service)
+{
+    struct service *s = core_service(core, service);
+    if (s->is_stop_failed && s->is_tied)
+        stale_tied(core);
+    s->is_stop_failed = false;
+    if (s->cause != RULE_ORDERED && s->cause != RULE_TOGETHER)
+        unconfirmed_stop_forget_failures(core, core_member(core, s->active));
+}
+
+/* ---------------------------------------------------------------- the new instance */
+
+bool move_must_release(const struct core *core, const struct vip *vip)
+{
+    int32_t target = core_service(core, vip->service)->target;
+    return vip->phase != VIP_FREE && vip->phase != VIP_RELEASING &&
+           (target == NONE || vip->holder != core_member(core, target)->node ||
+            vip->phase == VIP_LOST);
+}
+
+static void release(struct core *core, struct service *s, struct effects *effects)
+{
+    move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (move_must_release(core, core_vip(core, i)))
+            vip_release(core, core_vip(core, i), effects);
+}
+
+bool move_may_grant(const struct core *core, const struct vip *vip)
+{
+    return !site_vip_is_unused(core, vip) &&
+           (vip->phase == VIP_FREE ? vip_address_is_free(core, vip)
+                                   : vip->phase == VIP_LOST || vip_wants_regrant(core, vip));
+}
+
+static void await_vips(struct core *core, struct service *s)
+{
+    move_set_phase(core, s,
+                   ledger_progress(s) == GOAL_BETWEEN ? PHASE_ACQUIRING_FIRST : PHASE_ACQUIRING,
+                   vip_acquire_ms(core, s));
+}
+
+static void grant(struct core *core, struct service *s, struct effects *effects)
+{
+    if (!move_takes_vips(s))
+        await_vips(core, s);
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
+        struct vip *vip = core_vip(core, i);
+        if (move_may_grant(core, vip) && vip->phase == VIP_LOST)
+            vip_put_back(core, vip, effects);
+        else if (move_may_grant(core, vip))
+            vip_grant(core, vip, core_member(core, s->target)->node, effects);
+    }
+}
+
+static void start(struct core *core, struct service *s, struct effects *effects)
+{
+    move_set_active(core, s, s->target);
+    unconfirmed_stop_forget(core, s->target);
+    probe_note_start(core, s->target);
+    replication_note_promotion(core, number_of(core, s));
+    if (!service_has_start(s)) {
+        move_set_phase(core, s, PHASE_ACQUIRING, vip_acquire_ms(core, s));
+        return;
+    }
+    open_command(core, s, PHASE_STARTING, service_settings(s)->start_timeout_ms);
+    journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
+                s->run == RUN_ACTIVE ? "start" : "promote", core_node_of(core, s->target)->name);
+}
+
+static void finish(struct core *core, struct service *s, const char *doubt, struct effects *effects)
+{
+    if (doubt[0] != '\0')
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "its checks have not confirmed yet that it works on %s; %s",
+                    core_node_of(core, s->target)->name, doubt);
+    move_finish(core, number_of(core, s), effects);
+}
+
+void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    struct service *s = core_service(core, step->service);
+    const struct decision *d = &step->decision;
+    switch (step->action) {
+    case ACTION_SET_GOAL:
+        set_goal(core, s, d, effects);
+        break;
+    case ACTION_ADOPT:
+        move_adopt(core, step->service, d, effects);
+        break;
+    case ACTION_REDIRECT:
+        redirect(core, s, d, effects);
+        break;
+    case ACTION_ABANDON:
+        abandon(core, s, d, effects);
+        break;
+    case ACTION_GIVE_UP:
+        if (s->phase == PHASE_VERIFYING)
+            budget_spend(&core_change_service(core, s)->moves, core->at_ms);
+        move_note_failure(core, step->service, d->text, effects);
+        break;
+    case ACTION_CLEAR:
+        clear(core, s, effects);
+        break;
+    case ACTION_STOP:
+        stop(core, s, effects);
+        break;
+    case ACTION_ISOLATE:
+        move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
+        isolation_begin(core, step->service, d->text, effects);
+        break;
+    case ACTION_FENCE:
+        fence(core, s, d->text, effects);
+        break;
+    case ACTION_SKIP_STOP:
+        note_stopped(core, s);
+        break;
+    case ACTION_ASSUME_STOP:
+        assume_stop(core, s, d->text, effects);
+        break;
+    case ACTION_KEEP:
+        keep(core, s, d->text, effects);
+        break;
+    case ACTION_RELEASE:
+        release(core, s, effects);
+        break;
+    case ACTION_WAIT:
+        move_set_active(core, s, NONE);
+        move_set_phase(core, s, PHASE_WAITING, NEVER_MS);
+        break;
+    case ACTION_COMPARE:
+        move_compare_begin(core, step->service);
+        break;
+    case ACTION_ARM:
+        move_set_phase(core, s, PHASE_ARMING, ROLE_ARM_MS);
+        break;
+    case ACTION_GRANT:
+        grant(core, s, effects);
+        break;
+    case ACTION_START:
+        start(core, s, effects);
+        break;
+    case ACTION_CONFIRM:
+        move_set_phase(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
+        verdict_ask(core, core_member(core, s->target)->checks, effects);
+        break;
+    case ACTION_FINISH:
+        finish(core, s, d->text, effects);
+        break;
+    case ACTION_SETTLE:
+        move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
+        break;
+    case ACTION_NONE:
+    case ACTION_DOUBT:
+    case ACTION_WANT_RESTART:
+    case ACTION_RESTART:
+    case ACTION_CONFIRM_RESTART:
+    case ACTION_END_RESTART:
+    case ACTION_END_CURED:
+    case ACTION_COUNT:
+        NEVER("a step that is not one of a move");
+    }
+}
+
+/* ---------------------------------------------------------------- facts */
+
+static void note_failed_stop(struct core *core, struct service *s)
+{
+    s->order = 0;
+    move_set_phase(core, s, PHASE_STOPPING, 0);
+}
+
+bool move_review(struct core *core, int32_t service, struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    if (s->phase == PHASE_RELEASING)
+        return foreign_address_return(core, service, effects);
+    if (s->phase == PHASE_ISOLATING && !core_service_more(core, s)->is_isolated &&
+        !node_is_off(core_node_of(core, s->from))) {
+        if (isolation_review(core, service, effects) != ISOLATION_FAILED)
+            return false;
+        note_failed_stop(core, s);
+        return true;
+    }
+    if (s->phase != PHASE_COMPARING || !move_compare_end(core, service, effects))
+        return false;
+    if (s->target == NONE)
+        move_set_active(core, s, NONE);
+    move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
+    return true;
+}
+
+/* Rule 30. Another target may please the hook, so this one is not asked for again at once. */
+static void end_hook(struct core *core, struct service *s, const struct fact *f,
+                     struct effects *effects)
+{
+    const char *node = core_node_of(core, s->target)->name;
+    if (f->outcome.result != RESULT_FAILED) {
+        move_set_phase(core, s, PHASE_CLEARING, NEVER_MS);
+        return;
+    }
+    journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, service_name(s),
+                "not moved to %s (rule %d, %s): %s", node, RULE_HOOK, rule_name(RULE_HOOK),
+                f->outcome.text);
+    journal_identify(effects, RULE_HOOK, "", node);
+    avoid_target(core, s);
+    return_to_origin(core, s);
+}
+
+bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
+                       struct effects *effects)
+{
+    struct service *s = core_service(core, service);
+    bool is_done = f->outcome.result == RESULT_DONE;
+    if (move_end_after_hook(core, s, f, effects))
+        return true;
+    if (!move_awaits_outcome(core, s, f))
+        return false;
+    move_report_outcome(s, f, effects);
+    if (s->phase == PHASE_PREPARING) {
+        end_hook(core, s, f, effects);
+    } else if (s->phase == PHASE_STOPPING && is_done) {
+        unconfirmed_stop_forget(core, s->from);
+        probe_note_stop(core, s->from, f);
+        note_stopped(core, s);
+    } else if (s->phase == PHASE_STOPPING) {
+        note_failed_stop(core, s);
+    } else if (is_done) {
+        await_vips(core, s);
+    } else {
+        give_up(core, s, f->outcome.result != RESULT_DECLINED, f->outcome.text, effects);
+    }
+    return true;
+}

@@ -1,0 +1,31 @@
+/* What the ledger records of a move under the planner: its goal, its commands, and their outcomes.
+ * Only steps.c calls the functions that take a step. The others record facts, and decide nothing.
+ */
+#ifndef CORE_LEDGER_MOVE_RECORD_H
+#define CORE_LEDGER_MOVE_RECORD_H
+
+#include "orchestrator/core/ledger/steps.h"
+
+void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects);
+
+/* Returns false if no such order is open. */
+bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
+                       struct effects *effects);
+
+/* The target of the open move has failed, which gives up its node for the whole group. */
+void move_note_failure(struct core *core, int32_t service, const char *why,
+                       struct effects *effects);
+
+/* Records the end of an isolation or a comparison, or a foreign address. Returns whether it has. */
+bool move_review(struct core *core, int32_t service, struct effects *effects);
+
+/* The service works, and has no reason to leave. */
+void move_note_calm(struct core *core, int32_t service);
+
+/* Can this address be granted to the target of the open move now? */
+bool move_may_grant(const struct core *core, const struct vip *vip);
+
+/* Does a node hold this address that has to release it for the open move? */
+bool move_must_release(const struct core *core, const struct vip *vip);
+
+#endif

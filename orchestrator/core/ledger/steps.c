@@ -1,0 +1,155 @@
+#include "orchestrator/core/ledger/steps.h"
+
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/move_record.h"
+#include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/replication/replication.h"
+
+#define AT(progress) (1U << GOAL_##progress)
+
+static bool is_member(const struct service *s, int32_t member)
+{
+    return member >= s->member_first && member < s->member_first + s->member_count;
+}
+
+static bool has_rival(const struct core *core, int32_t member)
+{
+    return instances_find_rival(core, member, NULL, &(struct decision){.wake_ms = NEVER_MS}) !=
+           RIVAL_NONE;
+}
+
+/* ---------------------------------------------------------------- the guards */
+
+static bool names_member(const struct core *core, const struct plan_step *step)
+{
+    return is_member(core_service(core, step->service), step->decision.target);
+}
+
+static bool names_goal(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return !s->is_spread &&
+           (step->decision.target == NONE ? s->active != NONE : names_member(core, step));
+}
+
+static bool has_origin(const struct core *core, const struct plan_step *step)
+{
+    return core_service(core, step->service)->from != NONE;
+}
+
+static bool has_target(const struct core *core, const struct plan_step *step)
+{
+    return core_service(core, step->service)->target != NONE;
+}
+
+static bool has_no_instance(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return s->from == NONE || !service_has_stop(s) || probe_is_repromoting(s);
+}
+
+static bool is_harmless(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return s->from != NONE &&
+           (node_is_off(core_node_of(core, s->from)) || s->fencing == FENCING_NONE ||
+            core_service_more(core, s)->is_isolated || ledger_is_declared_stopped(s));
+}
+
+static bool has_left_others(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    for (int32_t i = s->vips; i != NONE && s->target != NONE; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->holder != NONE &&
+            core_vip(core, i)->holder != core_member(core, s->target)->node)
+            return false;
+    return s->target != NONE;
+}
+
+static bool may_start(const struct core *core, const struct plan_step *step)
+{
+    return has_left_others(core, step) && move_is_released(core, step->service) &&
+           !has_rival(core, core_service(core, step->service)->target) &&
+           !move_needs_compare(core, step->service);
+}
+
+static bool may_settle(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return s->target == s->active;
+}
+
+static bool is_idle(const struct core *core, const struct plan_step *step)
+{
+    return names_member(core, step) && !ledger_is_busy(core_member(core, step->decision.target));
+}
+
+static bool is_restarted(const struct core *core, const struct plan_step *step)
+{
+    if (!names_member(core, step))
+        return false;
+    enum command_kind kind = ledger_running(core_member(core, step->decision.target));
+    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || kind == COMMAND_CONFIRM;
+}
+
+static bool may_restart(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    int32_t member = step->decision.target;
+    return names_member(core, step) && ledger_running(core_member(core, member)) == COMMAND_CLEAR &&
+           !s->is_observed && (s->run != RUN_ACTIVE || s->active == member) &&
+           !(instances_restart_activates(core, member) && has_rival(core, member));
+}
+
+/* A step needs one of these progresses of its service's goal, and its guard if it has one. */
+static const struct {
+    unsigned progresses;
+    bool (*guard)(const struct core *core, const struct plan_step *step);
+} actions[ACTION_COUNT] = {
+    [ACTION_SET_GOAL] = {AT(SETTLED), names_goal},
+    [ACTION_ADOPT] = {AT(SETTLED), names_member},
+    [ACTION_REDIRECT] = {AT(SET) | AT(LEAVING) | AT(BETWEEN), names_member},
+    [ACTION_ABANDON] = {AT(SET) | AT(BETWEEN), NULL},
+    [ACTION_GIVE_UP] = {AT(BETWEEN) | AT(STARTING) | AT(STARTED) | AT(SERVING), has_target},
+    [ACTION_CLEAR] = {AT(SET) | AT(LEAVING) | AT(BETWEEN), NULL},
+    [ACTION_STOP] = {AT(SET), has_origin},
+    [ACTION_ISOLATE] = {AT(SET) | AT(LEAVING), has_origin},
+    [ACTION_FENCE] = {AT(SET) | AT(LEAVING), has_origin},
+    [ACTION_SKIP_STOP] = {AT(SET) | AT(LEAVING), has_no_instance},
+    [ACTION_ASSUME_STOP] = {AT(SET) | AT(LEAVING), is_harmless},
+    [ACTION_KEEP] = {AT(LEAVING), has_origin},
+    [ACTION_RELEASE] = {AT(BETWEEN), NULL},
+    [ACTION_WAIT] = {AT(BETWEEN), has_target},
+    [ACTION_COMPARE] = {AT(BETWEEN), has_left_others},
+    [ACTION_ARM] = {AT(BETWEEN), may_start},
+    [ACTION_GRANT] = {AT(BETWEEN) | AT(STARTED), has_left_others},
+    [ACTION_START] = {AT(BETWEEN), may_start},
+    [ACTION_CONFIRM] = {AT(STARTED), NULL},
+    [ACTION_FINISH] = {AT(STARTED) | AT(SERVING), NULL},
+    [ACTION_SETTLE] = {AT(BETWEEN) | AT(SERVING), may_settle},
+    [ACTION_DOUBT] = {~0U, is_idle},
+    [ACTION_WANT_RESTART] = {AT(SETTLED), is_idle},
+    [ACTION_RESTART] = {AT(SETTLED), may_restart},
+    [ACTION_CONFIRM_RESTART] = {~0U, is_restarted},
+    [ACTION_END_RESTART] = {~0U, is_restarted},
+    [ACTION_END_CURED] = {~0U, is_restarted},
+};
+
+bool ledger_accept(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    if (step->action >= ACTION_COUNT || step->service < 0 ||
+        step->service >= core_service_count(core))
+        return false;
+    unsigned progress = 1U << ledger_progress(core_service(core, step->service));
+    if ((actions[step->action].progresses & progress) == 0 ||
+        (actions[step->action].guard != NULL && !actions[step->action].guard(core, step)))
+        return false;
+    if (step->action >= ACTION_DOUBT)
+        restart_take_step(core, step, effects);
+    else
+        move_take_step(core, step, effects);
+    return true;
+}

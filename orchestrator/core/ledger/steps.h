@@ -1,0 +1,62 @@
+/* The steps of the planner, and the only way in which it changes the state.
+ *
+ * The planner may be replaced by a better one, so safety does not rest on it alone. ledger_accept
+ * tests the invariants once more, from the ledger's own records:
+ * - FENCE-FIRST: an instance counts as stopped without its node's word only if that node is off,
+ * the instance is isolated, a person has declared it stopped, or the policy wants no fencing.
+ * - ONE-PRIMARY and PROBE-FIRST: a start needs that end of the old instance, and no other member
+ * that may be active. A replicated service also needs positions that were read after its last stop.
+ * - WAIT-OUT: a start or grant needs all addresses to be free or at the goal already.
+ * GRANT-FIRST holds because orders are derived from the committed state (recovery/orders.c). */
+#ifndef CORE_LEDGER_STEPS_H
+#define CORE_LEDGER_STEPS_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+enum action {
+    ACTION_NONE,
+    /* These change the goal of a service. */
+    ACTION_SET_GOAL,
+    ACTION_ADOPT,
+    ACTION_REDIRECT,
+    ACTION_ABANDON, /* It stays at its origin if it still runs there, and is otherwise nowhere. */
+    ACTION_GIVE_UP, /* Its target is to blame. */
+    /* These end the old instance. */
+    ACTION_CLEAR,
+    ACTION_STOP,
+    ACTION_ISOLATE,
+    ACTION_FENCE,
+    ACTION_SKIP_STOP, /* There is nothing to stop. */
+    ACTION_ASSUME_STOP,
+    ACTION_KEEP, /* The stop has failed, and nothing justifies force. */
+    /* These bring up the new one. */
+    ACTION_RELEASE,
+    ACTION_WAIT, /* for other services */
+    ACTION_COMPARE,
+    ACTION_ARM,
+    ACTION_GRANT,
+    ACTION_START,
+    ACTION_CONFIRM,
+    ACTION_FINISH,
+    ACTION_SETTLE,
+    /* These concern one member. */
+    ACTION_DOUBT, /* Its failure has to be repeated. */
+    ACTION_WANT_RESTART,
+    ACTION_RESTART,
+    ACTION_CONFIRM_RESTART,
+    ACTION_END_RESTART,
+    ACTION_END_CURED,
+    ACTION_COUNT,
+};
+
+struct plan_step {
+    enum action action;
+    int32_t service;
+    /* Its target is the member of a goal or a restart, and its text says why. */
+    struct decision decision;
+};
+
+/* Returns false, and changes nothing, if the step does not fit the state or is not safe in it. */
+bool ledger_accept(struct core *core, const struct plan_step *step, struct effects *effects);
+
+#endif

@@ -1,0 +1,215 @@
+#include "orchestrator/core/plan/holds.h"
+
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/isolation.h"
+#include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/move_limits.h"
+#include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/rules/target_node.h"
+
+static const struct service *service_of(const struct wish *w)
+{
+    return core_service(w->core, w->service);
+}
+
+static int32_t old_node(const struct wish *w)
+{
+    return core_member(w->core, service_of(w)->active)->node;
+}
+
+/* A new step beneath the service asks for a new stop, and a lost node can be ended otherwise. */
+static bool has_failed_stop(struct wish *w)
+{
+    const struct service *s = service_of(w);
+    const struct node *node = core_node(w->core, old_node(w));
+    if (!ledger_has_failed_stop(s) || node_is_off(node) ||
+        order_find_going(w->core, w->service).index >= ledger_move_command(s).id)
+        return false;
+    if (node_is_unreachable(node) &&
+        (fence_can(w->core, old_node(w)) || isolation_is_possible(w->core, s->active, w->d)))
+        return false;
+    if (node_is_reached(node) && w->core->at_ms >= order_retry_ms(w->core, s))
+        return false;
+    if (node_is_reached(node))
+        rule_wake(w->d, order_retry_ms(w->core, s));
+    rule_decide(w->d, w->trace, RULE_STOP_FAILED,
+                "it may still run on %s: stop it there, then 'ephorctl failover %s --to NODE'",
+                node->name, service_name(s));
+    return true;
+}
+
+static bool is_paused(struct wish *w)
+{
+    return (w->holds & HOLD_MANY) == 0 && !decide_is_allowed(w->core, w->service, w->trace, w->d);
+}
+
+static bool is_one_of_many(struct wish *w)
+{
+    return !decide_is_automatic(w->core, w->service, w->trace, w->d);
+}
+
+/* What the group provides itself comes along. */
+static bool lacks_base(struct wish *w)
+{
+    for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
+        struct missing missing = order_find_missing(w->core, i, NONE, w->d);
+        bool is_harmed = i == w->service || (core_service(w->core, i)->active != NONE &&
+                                             cause_urgency(w->rule) != MOVE_FAILURE);
+        if (missing.service == NONE || missing.is_coming || !is_harmed ||
+            !service_has_stop(core_service(w->core, i)) ||
+            (i != w->service && dependency_head(w->core, missing.service) == w->service))
+            continue;
+        order_explain_missing(w->core, missing.service, RULE_ORDERED, w->trace, w->d);
+        return true;
+    }
+    return false;
+}
+
+static bool cannot_leave(struct wish *w)
+{
+    return !decide_can_leave(w->core, w->service, w->trace, w->d);
+}
+
+/* Returns when the latest member of a group has failed, or 0. */
+static int64_t find_outage_ms(const struct core *core, int32_t head)
+{
+    int64_t outage_ms = 0;
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i)) {
+        const struct service *s = core_service(core, i);
+        if (s->active != NONE && core_member(core, s->active)->verdict == STATE_CRITICAL &&
+            core_member(core, s->active)->since_ms > outage_ms)
+            outage_ms = core_member(core, s->active)->since_ms;
+    }
+    return outage_ms;
+}
+
+struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int32_t target,
+                                   enum rule rule)
+{
+    bool is_urgent = order_is_urgent(core, service, target, rule);
+    int64_t outage_ms = find_outage_ms(core, service);
+    bool is_for_others = rule == RULE_ORDERED ||
+                         (rule == RULE_TOGETHER && dependency_head(core, service) != service);
+    struct going going = order_find_going(core, service);
+    return (struct stop_terms){
+        .index = going.service == NONE ? UINT64_MAX : going.index,
+        .backs_off = rule != RULE_OPERATOR && (!is_for_others || going.service == NONE),
+        .may_fence_lost = is_urgent || rule == RULE_ORDERED ||
+                          cause_urgency(rule) == MOVE_FAILURE || outage_ms != 0,
+        .may_fence_any = is_urgent,
+        .outage_ms = is_urgent ? outage_ms : 0,
+        .with_group = !is_urgent && !is_for_others &&
+                      target != core_service(core, service)->active && rule != RULE_TOGETHER};
+}
+
+/* An address that has failed can harm no dependant by moving. */
+bool holds_ignore_users(const struct service *s, enum rule rule)
+{
+    return s->is_observed || (!activity_moves_by_command(s) &&
+                              (cause_urgency(rule) == MOVE_FAILURE || rule == RULE_PLACE));
+}
+
+static bool has_stuck_user(struct wish *w)
+{
+    return service_of(w)->is_tied && !holds_ignore_users(service_of(w), w->rule) &&
+           order_is_blocked(w->core, w->service,
+                            holds_stop_terms(w->core, w->service, w->target, w->rule), w->trace,
+                            w->d);
+}
+
+static bool lacks_answer(struct wish *w)
+{
+    return !target_node_has_answered(w->core, w->target, old_node(w), w->trace, w->d);
+}
+
+static bool has_no_moves(struct wish *w)
+{
+    return move_limits_has_none_left(w->core, service_of(w), w->trace, w->d);
+}
+
+static bool is_held_down(struct wish *w)
+{
+    return move_limits_slow_down(w->core, service_of(w), w->trace, w->d);
+}
+
+static bool awaits_commands(struct wish *w)
+{
+    return activity_moves_by_command(service_of(w)) &&
+           !command_limit_has_room(w->core, core_member(w->core, w->target)->node, w->trace, w->d);
+}
+
+static bool awaits_handovers(struct wish *w)
+{
+    return !activity_moves_by_command(service_of(w)) &&
+           !command_limit_may_hand_over(w->core, w->trace, w->d);
+}
+
+static bool has_left_many_nodes(struct wish *w)
+{
+    return !decide_may_leave(w->core, old_node(w), w->trace, w->d);
+}
+
+static bool would_lose_data(struct wish *w)
+{
+    return !promotion_allows(w->core, w->service, w->rule, &w->target, w->trace, w->d);
+}
+
+static bool keeps_site(struct wish *w)
+{
+    return !site_allows_move(w->core, w->target, w->rule, w->trace, w->d);
+}
+
+static bool would_lose_clients(struct wish *w)
+{
+    return planned_move_waits(w->core, w->service, w->target, w->rule, w->trace, w->d);
+}
+
+static bool has_rival(struct wish *w)
+{
+    return instances_find_rival(w->core, w->target, w->trace, w->d) != RIVAL_NONE;
+}
+
+enum { WITH_ORIGIN = 1, WITH_TARGET = 2, WITH_BOTH = 3, WITH_CHANGE = 7 };
+
+/* A hold applies only to a goal that has these ends. WITH_CHANGE also needs them to differ. */
+static const struct {
+    enum hold hold;
+    unsigned ends;
+    bool (*applies)(struct wish *w);
+} holds[] = {
+    {HOLD_FAILED_STOP, WITH_ORIGIN, has_failed_stop},
+    {HOLD_PAUSE, 0, is_paused},
+    {HOLD_MANY, 0, is_one_of_many},
+    {HOLD_BASE, WITH_BOTH, lacks_base},
+    {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave},
+    {HOLD_USERS, 0, has_stuck_user},
+    {HOLD_ANSWER, WITH_CHANGE, lacks_answer},
+    {HOLD_MOVES, 0, has_no_moves},
+    {HOLD_HOLD_DOWN, 0, is_held_down},
+    {HOLD_COMMANDS, WITH_TARGET, awaits_commands},
+    {HOLD_HANDOVERS, WITH_BOTH, awaits_handovers},
+    {HOLD_NODE_BUDGET, WITH_CHANGE, has_left_many_nodes},
+    {HOLD_DATA, WITH_TARGET, would_lose_data},
+    {HOLD_SITE, WITH_TARGET, keeps_site},
+    {HOLD_ROUTE, WITH_TARGET, would_lose_clients},
+    {HOLD_RIVAL, WITH_TARGET, has_rival},
+};
+
+bool holds_apply(struct wish *w)
+{
+    int32_t origin = service_of(w)->active;
+    unsigned ends = (origin != NONE ? WITH_ORIGIN : 0) | (w->target != NONE ? WITH_TARGET : 0);
+    if (ends == WITH_BOTH && origin != w->target)
+        ends = WITH_CHANGE;
+    for (size_t i = 0; i < sizeof(holds) / sizeof(holds[0]); i++)
+        if ((w->holds & holds[i].hold) != 0 && (holds[i].ends & ~ends) == 0 && holds[i].applies(w))
+            return true;
+    return false;
+}

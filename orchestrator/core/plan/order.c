@@ -1,0 +1,340 @@
+#include "orchestrator/core/plan/order.h"
+
+#include "orchestrator/base/contract.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/plan/tie_walk.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/pause.h"
+
+/* Each try interrupts the dependants that can be stopped. */
+enum { RETRY_FOR_OTHERS_MS = 60000 };
+
+int32_t order_place_of_group(const struct core *core, int32_t service)
+{
+    int32_t head = ledger_goal(core_service(core, dependency_head(core, service))).member;
+    return head == NONE ? NONE : dependency_member_on(core, service, core_member(core, head)->node);
+}
+
+/* ---------------------------------------------------------------- restarts */
+
+static bool is_interrupted(const struct member *m)
+{
+    return ledger_running(m) == COMMAND_CLEAR || ledger_running(m) == COMMAND_RESTART;
+}
+
+/* Does a spread service have enough members that work, without this one? */
+static bool has_enough(const struct core *core, const struct service *s, int32_t except)
+{
+    uint32_t count = dependency_count_working(core, s);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++)
+        count -= core_member(core, i)->verdict <= STATE_WARNING &&
+                 (i == except || is_interrupted(core_member(core, i)) ||
+                  node_is_off(core_node_of(core, i)));
+    return count >= dependency_count_needed(core, s);
+}
+
+bool order_is_needed(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    return s->has_users && (s->is_spread ? !has_enough(core, s, member) : s->active == member);
+}
+
+static int32_t find_restarted(const struct core *core, const struct service *s)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (is_interrupted(core_member(core, i)) && order_is_needed(core, i))
+            return i;
+    return NONE;
+}
+
+/* ---------------------------------------------------------------- going */
+
+static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
+{
+    return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
+}
+
+/* A hook may still refuse the move, and a goal whose node was given up is about to be abandoned. */
+static bool is_leaving(const struct core *core, const struct service *s)
+{
+    return ledger_progress(s) <= GOAL_BETWEEN && ledger_awaited(s) != COMMAND_HOOK &&
+           !ledger_is_given_up(core, s);
+}
+
+/* Until its members were probed, a service that Ephor has never placed may well be running. */
+static bool is_gone(const struct core *core, const struct service *s)
+{
+    return !s->is_spread && !ledger_is_moving(s) && s->active == NONE &&
+           (s->from != NONE || !instances_may_exist(core, s));
+}
+
+struct going order_find_going(const struct core *core, int32_t service)
+{
+    struct going going = {.service = NONE};
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        struct ledger_goal goal = ledger_goal(s);
+        int32_t restarted = find_restarted(core, s);
+        if (restarted == NONE && !is_leaving(core, s) && !is_gone(core, s))
+            continue;
+        uint64_t index = restarted == NONE ? ledger_move_command(s).id
+                                           : ledger_member_command(core, restarted).id;
+        if (going.service == NONE || (going.is_gone && !is_gone(core, s))) {
+            going.service = i;
+            going.is_gone = is_gone(core, s);
+        }
+        going.is_urgent |=
+            ledger_is_moving(s) && is_urgent_cause(goal.rule, goal.origin, goal.member);
+        going.index = index > going.index ? index : going.index;
+    }
+    return going;
+}
+
+bool order_is_urgent(const struct core *core, int32_t service, int32_t target, enum rule rule)
+{
+    const struct service *s = core_service(core, service);
+    struct ledger_goal head = ledger_goal(core_service(core, dependency_head(core, service)));
+    if (rule != RULE_ORDERED && rule != RULE_TOGETHER)
+        return is_urgent_cause(rule, ledger_is_moving(s) ? s->from : s->active, target) &&
+               (rule != RULE_PLACE || target != NONE);
+    bool is_left_behind = dependency_head(core, service) != service &&
+                          order_place_of_group(core, service) != s->active;
+    return (is_left_behind && head.member != NONE &&
+            is_urgent_cause(head.rule, head.origin, head.member)) ||
+           order_find_going(core, service).is_urgent;
+}
+
+/* ---------------------------------------------------------------- missing */
+
+enum supply { SUPPLY_THERE, SUPPLY_COMING, SUPPLY_LACKING };
+
+static bool can_follow(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int32_t place = order_place_of_group(core, service);
+    return place != NONE && place != s->active && !ledger_has_failed_stop(s) &&
+           pause_of(core, service) == NULL && core_is_fit(core, place, NULL);
+}
+
+static bool has_lost_role(const struct core *core, int32_t member)
+{
+    return probe_has_lost_role(core, member) || role_lease_has_expired(core, member) ||
+           replication_is_read_only(core, core_member(core, member)->service);
+}
+
+/* A node that was away may have booted, so results from before its return prove nothing. A monitor
+ * that has lost its result with the node may need a whole interval for the next one. */
+static int64_t trusted_from_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    bool is_adopted = ledger_was_moved_by(s, RULE_IN_PLACE) && node->former_boot == 0;
+    if (!m->is_known)
+        return core->leads_ms + PLACING_MS;
+    if (is_adopted || s->since_ms >= node->reach_since_ms)
+        return 0;
+    if (m->verdict == STATE_UNKNOWN)
+        return node->reach_since_ms + JUDGED_MAX_MS;
+    return m->since_ms >= node->reach_since_ms ? 0 : node->reach_since_ms + RETURN_MS;
+}
+
+static enum supply judge_member(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct member_more *more = core_member_more(core, m);
+    const struct node *node = core_node(core, m->node);
+    bool is_in_doubt =
+        m->verdict == STATE_UNKNOWN || ledger_has_failed_stop(core_service(core, m->service));
+    if (ledger_is_busy(m) && (ledger_running(m) != COMMAND_CONFIRM || more->is_restart_doubtful ||
+                              m->verdict == STATE_CRITICAL))
+        return SUPPLY_COMING;
+    if (m->verdict == STATE_CRITICAL || (m->verdict == STATE_UNKNOWN && m->was_down) ||
+        node_is_off(node) || (is_in_doubt && node_is_unreachable(node)) ||
+        has_lost_role(core, member))
+        return SUPPLY_LACKING;
+    if (more->probe.has_booted)
+        return probe_is_awaited(core, member) ? SUPPLY_COMING : SUPPLY_LACKING;
+    if (core->at_ms >= trusted_from_ms(core, member))
+        return SUPPLY_THERE;
+    rule_wake(d, trusted_from_ms(core, member));
+    return SUPPLY_COMING;
+}
+
+static enum supply judge_supply(const struct core *core, int32_t service, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (s->is_spread)
+        return has_enough(core, s, NONE)   ? SUPPLY_THERE
+               : activity_is_open(core, s) ? SUPPLY_COMING
+                                           : SUPPLY_LACKING;
+    if (ledger_is_moving(s) ||
+        (dependency_head(core, service) != service && can_follow(core, service)))
+        return SUPPLY_COMING;
+    return s->active == NONE ? SUPPLY_LACKING : judge_member(core, s->active, d);
+}
+
+/* Within a group, a required service is of no use on another node. */
+struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
+                                  struct decision *d)
+{
+    struct missing missing = {.service = NONE};
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        enum supply supply = judge_supply(core, i, d);
+        if (supply == SUPPLY_THERE && node != NONE &&
+            dependency_head(core, i) == dependency_head(core, service) &&
+            !dependency_is_on(core, i, node))
+            supply = SUPPLY_LACKING;
+        if (supply == SUPPLY_LACKING)
+            return (struct missing){i, false};
+        if (supply == SUPPLY_COMING && missing.service == NONE)
+            missing = (struct missing){i, true};
+    }
+    return missing;
+}
+
+void order_explain_missing(const struct core *core, int32_t missing, enum rule rule,
+                           struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, missing);
+    rule_decide(d, trace, rule, "it requires %s, which %s", service_name(s),
+                find_restarted(core, s) != NONE      ? _("is being restarted")
+                : s->active == NONE && !s->is_spread ? _("has no active member")
+                                                     : _("does not work yet"));
+}
+
+/* `after` is only a preference, so nothing waits for a service that is stuck. */
+static bool is_about_to_start(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct decision unused = {.wake_ms = NEVER_MS};
+    struct missing missing = order_find_missing(core, service, NONE, &unused);
+    int32_t head = dependency_head(core, service);
+    if (ledger_is_moving(s))
+        return fence_awaited(core, service) == NONE;
+    if (s->is_spread || s->active != NONE ||
+        (missing.service != NONE && !missing.is_coming &&
+         !is_about_to_start(core, missing.service)))
+        return false;
+    if (head != service)
+        return can_follow(core, service) || is_about_to_start(core, head);
+    int32_t best = fit_best(core, service, NONE);
+    return best != NONE &&
+           (s->rule == RULE_NONE || s->rule == RULE_WAITING || s->rule == RULE_BUSY ||
+            s->rule == RULE_ORDERED || s->rule == RULE_NOT_GATHERED);
+}
+
+int32_t order_find_earlier(const struct core *core, int32_t service)
+{
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;)
+        if (is_about_to_start(core, i))
+            return i;
+    return NONE;
+}
+
+/* ---------------------------------------------------------------- dependants */
+
+static bool is_left_alone(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct decision unused = {.wake_ms = NEVER_MS};
+    if (!service_has_stop(s) || data_hold_applies(core, service))
+        return true;
+    return !ledger_is_moving(s) && s->active != NONE &&
+           (pause_of(core, service) != NULL || instances_is_pinned(core, s) ||
+            decide_is_held(core, core_member(core, s->active)->node, service, NULL, &unused));
+}
+
+static bool may_be_active(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (is_left_alone(core, service))
+        return false;
+    return (s->active != NONE && ledger_progress(s) != GOAL_BETWEEN) ||
+           unconfirmed_stop_comes_first(core, s);
+}
+
+int32_t order_find_active_user(const struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    int32_t i;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    while ((i = tie_walk_next(&walk)) != NONE && !may_be_active(core, i))
+        continue;
+    return i;
+}
+
+int64_t order_retry_ms(const struct core *core, const struct service *s)
+{
+    bool was_for_others =
+        ledger_was_moved_by(s, RULE_ORDERED) || ledger_was_moved_by(s, RULE_TOGETHER);
+    int64_t first_ms = was_for_others ? RETRY_FOR_OTHERS_MS : STOP_AGAIN_MS;
+    if (service_settings(s)->hold_down_ms > first_ms)
+        first_ms = service_settings(s)->hold_down_ms;
+    return core_service_more(core, s)->moved_ms +
+           unconfirmed_stop_delay_ms(core, core_member(core, s->active), first_ms);
+}
+
+static bool is_stuck(const struct core *core, int32_t service, struct stop_terms terms,
+                     struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    struct decision unused = {.wake_ms = NEVER_MS};
+    char wait[32];
+    if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service) ||
+        s->fencing == FENCING_NONE)
+        return false;
+    const struct member *m = core_member(core, s->active);
+    const struct node *node = core_node(core, m->node);
+    if (node_is_off(node) || (node_is_unreachable(node) && terms.may_fence_lost &&
+                              decide_can_leave(core, service, NULL, &unused)))
+        return false;
+    if (node_is_unreachable(node)) {
+        rule_wake(d, unused.wake_ms);
+        rule_decide(d, trace, RULE_STOP_FAILED,
+                    "%s has to stop first, but %s is unreachable; if that is off, run 'ephorctl "
+                    "fence %s --done'",
+                    service_name(s), node->name, node->name);
+        return true;
+    }
+    bool has_just_failed = ledger_has_failed_stop(s) && ledger_move_command(s).id > terms.index;
+    bool has_failed = terms.backs_off && core_member_more(core, m)->failed_stops > 0 &&
+                      core_service_more(core, s)->moved_ms >= terms.outage_ms &&
+                      !(terms.may_fence_any && fence_can(core, m->node));
+    if ((!has_just_failed && !has_failed) || core->at_ms >= order_retry_ms(core, s))
+        return false;
+    rule_wake(d, order_retry_ms(core, s));
+    rule_decide(d, trace, RULE_STOP_FAILED,
+                "the last stop of %s failed; the next try to move is in %s", service_name(s),
+                rule_time_left(core, trace, order_retry_ms(core, s), wait));
+    return true;
+}
+
+bool order_is_blocked(const struct core *core, int32_t service, struct stop_terms terms,
+                      struct rule_trace *trace, struct decision *d)
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i = NONE;
+         terms.with_group && (i = dependency_next_follower(core, service, i)) != NONE;)
+        tie_walk_add(&walk, i);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+        if (is_stuck(core, i, terms, trace, d))
+            return true;
+    return false;
+}

@@ -1,0 +1,72 @@
+/* ORDERED: a service starts only while all that it requires works, directly or not, and stops only
+ * after all that requires it has stopped or was fenced.
+ *
+ * No service waits for a signal or a timeout of another one. Each reads the ledger: it stops while
+ * something beneath it is going, and it neither stops nor starts while something above it is
+ * active. Requirements have no circles, so the top of a stack can always stop and its bottom can
+ * always start. If a dependant cannot be stopped, the service beneath it gives up its goal, nothing
+ * is going any more, and the same rules start the others again.
+ *
+ * A dependant that an operator has paused or frozen is in that person's hands, and holds nothing
+ * up. */
+#ifndef CORE_PLAN_ORDER_H
+#define CORE_PLAN_ORDER_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+/* Returns the member on whose node the group of this service is or will be, or NONE. */
+int32_t order_place_of_group(const struct core *core, int32_t service);
+
+/* ---- what lies beneath a service */
+
+struct going {
+    int32_t service; /* It is about to be stopped, or is active nowhere; NONE: None is. */
+    bool is_gone;    /* It has no goal, so there is no start to wait for. */
+    bool is_urgent;  /* Its outage justifies switching a node off. */
+    uint64_t index;  /* This entry has begun its latest step. */
+};
+
+struct going order_find_going(const struct core *core, int32_t service);
+
+struct missing {
+    int32_t service; /* It does not work; NONE: All do. */
+    bool is_coming;  /* Ephor is about to put that right, for all of them. */
+};
+
+/* What does this service lack for a start on this node? With NONE, any node will do. */
+struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
+                                  struct decision *d);
+void order_explain_missing(const struct core *core, int32_t missing, enum rule rule,
+                           struct rule_trace *trace, struct decision *d);
+
+/* Returns a service that this one comes `after`, and that is about to be started, or NONE. */
+int32_t order_find_earlier(const struct core *core, int32_t service);
+
+/* ---- what lies above it */
+
+/* Would a restart of this member take away what other services require? */
+bool order_is_needed(const struct core *core, int32_t member);
+
+/* Returns a dependant that may be active, or NONE. */
+int32_t order_find_active_user(const struct core *core, int32_t service);
+
+struct stop_terms {
+    uint64_t index;      /* A stop that has failed after this entry is not tried again. */
+    bool backs_off;      /* Nor is one that failed earlier, until its time has come. */
+    int64_t outage_ms;   /* That does not hold for one from before this outage. */
+    bool may_fence_lost; /* A node that cannot be reached may be switched off. */
+    bool may_fence_any;
+    bool with_group; /* The followers have to stop, too. */
+};
+
+/* Settles the decision if a dependant cannot be stopped on these terms. */
+bool order_is_blocked(const struct core *core, int32_t service, struct stop_terms terms,
+                      struct rule_trace *trace, struct decision *d);
+
+/* May the stop of this service be enforced in a move from its active member, for this reason? */
+bool order_is_urgent(const struct core *core, int32_t service, int32_t target, enum rule rule);
+
+/* Returns when the failed stop of its active member may be tried again. */
+int64_t order_retry_ms(const struct core *core, const struct service *s);
+
+#endif

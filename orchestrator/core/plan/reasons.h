@@ -1,0 +1,39 @@
+/* Why a service needs another goal. The first row of the table that applies decides: it
+ * names a target, or says what the service waits for. The failure of a follower is a reason of its
+ * group, and only the head of a group chooses a node. */
+#ifndef CORE_PLAN_REASONS_H
+#define CORE_PLAN_REASONS_H
+
+#include "orchestrator/core/plan/holds.h"
+
+struct look { /* at one service, for the goal of itself or its head */
+    const struct core *core;
+    int32_t service;
+    const struct service *s;
+    const struct service *head;
+    bool is_own; /* The wish is that of this service. */
+    struct wish wish;
+    struct rule_trace *trace;
+    struct decision *d;
+    char why[LINE_SIZE];
+};
+
+enum subject {
+    OF_UNPLACED = 1 << 0,     /* the service, if it has no active member */
+    OF_HEAD = 1 << 1,         /* the service, if it has one and follows no other */
+    OF_FOLLOWER = 1 << 2,     /* the service, if it has one and follows another */
+    OF_NEAR_GROUP = 1 << 3,   /* its followers that are active on its node */
+    OF_ABSENT_GROUP = 1 << 4, /* its other followers */
+    OF_PLACED = OF_HEAD | OF_FOLLOWER,
+};
+
+struct reason {
+    enum rule rule;
+    unsigned subjects, holds;
+    bool (*applies)(struct look *l);
+};
+
+/* One row applies to each service. */
+extern const struct reason plan_reasons[];
+
+#endif

@@ -1,0 +1,129 @@
+/* A restart is a stop and a start in one command, so it has the preconditions of both. It is wanted
+ * first, which makes the dependants stop, and it ends when the checks agree or its grace is over.
+ */
+#include "orchestrator/core/plan/plan.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/rules/decide.h"
+
+/* The restart of a standby brings up nothing that needs other services. */
+static struct missing find_missing(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    int32_t active = core_service(core, m->service)->active;
+    if (active != member && active != NONE)
+        return (struct missing){.service = NONE};
+    return order_find_missing(core, m->service, NONE, d);
+}
+
+/* No restart is worth a node that answers. If it cannot be done, the service moves instead. */
+static bool is_blocked(const struct core *core, int32_t member, struct stop_terms terms,
+                       struct rule_trace *trace, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    terms.may_fence_lost = m->verdict == STATE_CRITICAL;
+    terms.outage_ms = m->verdict == STATE_CRITICAL ? m->since_ms : 0;
+    return order_is_needed(core, member) && !core_service(core, m->service)->is_observed &&
+           order_is_blocked(core, m->service, terms, trace, d);
+}
+
+bool plan_holds_restart(const struct core *core, int32_t member, bool is_requested,
+                        struct rule_trace *trace, struct decision *d)
+{
+    struct missing missing = find_missing(core, member, d);
+    if (missing.service != NONE)
+        order_explain_missing(core, missing.service, RULE_DEPENDENCY, trace, d);
+    return missing.service != NONE ||
+           is_blocked(core, member,
+                      (struct stop_terms){.index = UINT64_MAX, .backs_off = !is_requested}, trace,
+                      d);
+}
+
+void plan_decide_restart(const struct core *core, int32_t member, struct rule_trace *trace,
+                         struct decision *d)
+{
+    decide_member(core, member, NULL, d);
+    struct decision held = *d;
+    bool may_act = d->acts || (d->rule == RULE_RESTART_FIRST && core_is_active(core, member));
+    if (may_act && plan_holds_restart(core, member, false, NULL, &held)) {
+        *d = held;
+        d->acts = false;
+        rule_add(trace, d->rule, d->rule == RULE_DEPENDENCY, d->text);
+    } else if (trace != NULL) {
+        decide_member(core, member, trace, d);
+    }
+}
+
+static enum action end(struct decision *d, const char *text)
+{
+    text_copy(d->text, sizeof(d->text), text);
+    return ACTION_END_RESTART;
+}
+
+static enum action begin_command(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct stop_terms terms = {.index = ledger_member_command(core, member).id};
+    if (!s->can_restart || ledger_is_moving(s) || (s->run == RUN_ACTIVE && s->active != member))
+        return end(d, "restart abandoned: the policy has changed");
+    if (m->verdict <= STATE_WARNING && core_member_more(core, m)->tries > 0)
+        return end(d, "restart abandoned: it works again");
+    if (find_missing(core, member, d).service != NONE)
+        return end(d, "restart abandoned: a service that it requires does not work");
+    if (is_blocked(core, member, terms, NULL, d))
+        return end(d, "restart abandoned: a service that requires it cannot be stopped");
+    if (instances_restart_activates(core, member) &&
+        instances_find_rival(core, member, NULL, d) != RIVAL_NONE)
+        return end(d, "restart abandoned: it may be active on another member");
+    if (s->is_observed) /* rule 28 */
+        return ACTION_CONFIRM_RESTART;
+    return order_is_needed(core, member) && order_find_active_user(core, m->service) != NONE
+               ? ACTION_NONE
+               : ACTION_RESTART;
+}
+
+static enum action confirm(const struct core *core, int32_t member, bool is_late,
+                           struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    if (m->verdict <= STATE_WARNING && (is_late || !restart_has_old_verdict(core, m)))
+        return ACTION_END_CURED;
+    if (is_late)
+        return end(d, "the restart did not help");
+    if (node_is_unreachable(core_node(core, m->node)))
+        return end(d, "its node is no longer reachable");
+    bool is_stopped_anyway = core_service(core, m->service)->active == member &&
+                             order_find_going(core, m->service).service != NONE;
+    return is_stopped_anyway ? end(d, "") : ACTION_NONE;
+}
+
+static enum action choose(const struct core *core, int32_t member, struct decision *d)
+{
+    struct ledger_command command = ledger_member_command(core, member);
+    bool is_late = core->at_ms >= command.deadline_ms;
+    if (command.kind == COMMAND_NONE) {
+        plan_decide_restart(core, member, NULL, d);
+        return !d->acts                                 ? ACTION_NONE
+               : restart_needs_new_result(core, member) ? ACTION_DOUBT
+                                                        : ACTION_WANT_RESTART;
+    }
+    if (command.kind == COMMAND_CONFIRM)
+        return confirm(core, member, is_late, d);
+    if (node_is_unreachable(core_node_of(core, member)))
+        return end(d, "restart abandoned: its node is unreachable");
+    if (command.kind == COMMAND_CLEAR)
+        return begin_command(core, member, d);
+    return is_late ? ACTION_CONFIRM_RESTART : ACTION_NONE; /* Its outcome is unknown, not bad. */
+}
+
+enum action plan_restart(const struct core *core, int32_t member, struct decision *d)
+{
+    enum action action = choose(core, member, d);
+    d->target = member;
+    return action;
+}

@@ -1,0 +1,131 @@
+/* ORDERED under the planner, also if commands fail. */
+#include "orchestrator/core/ledger/ledger.h"
+#include "tests/plan/stack.h"
+
+#define STOPS "stop web n1, stop app n1, "
+#define STARTS_ON(node) "start files " node ", start app " node ", start web " node ", "
+
+SUITE(.teardown = stack_close);
+
+static void expect(const char *commands)
+{
+    ck_assert_str_eq(stack_carry_out(), commands);
+}
+
+static void expect_all_on(int32_t node)
+{
+    for (int32_t i = 0; i < SERVICES; i++) {
+        ck_assert(!ledger_is_moving(service(i)));
+        ck_assert_int_eq(core_member(b.core, service(i)->active)->node, node);
+    }
+}
+
+/* The restart of files fails, so that it has to leave n1. */
+static void break_files(void)
+{
+    service(FILES)->can_restart = false;
+    bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
+}
+
+TEST(a_group_stops_from_the_top_and_starts_from_the_bottom)
+{
+    stack_open((struct stack){.is_group = true});
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    expect(STOPS "stop files n1, " STARTS_ON("n2"));
+    expect_all_on(1);
+}
+
+TEST(dependants_that_do_not_follow_keep_their_place_and_address)
+{
+    stack_open((struct stack){.is_group = false});
+    uint64_t grant = core_vip(b.core, 0)->order;
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    expect(STOPS "stop files n1, start files n2, start app n1, start web n1, ");
+    ck_assert_uint_eq(core_vip(b.core, 0)->order, grant);
+}
+
+TEST(a_failed_stop_ends_a_drain_and_the_others_start_again, .rows = 2)
+{
+    stack_open((struct stack){.is_group = true, .has_fences = _i});
+    failing = "stop app n1, ";
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    expect(STOPS "start web n1, ");
+    expect_all_on(0);
+    ck_assert_int_eq(service(FILES)->rule, RULE_STOP_FAILED);
+    failing = "";
+    bench_wait(&b, core_next_deadline(b.core) - b.core->at_ms);
+    expect(STOPS "stop files n1, " STARTS_ON("n2"));
+}
+
+TEST(a_failed_stop_holds_a_failover_without_a_fence_device)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "stop web n1, ";
+    break_files();
+    expect("stop web n1, ");
+    expect_all_on(0);
+}
+
+TEST(with_one_it_costs_the_node)
+{
+    stack_open((struct stack){.is_group = true, .has_fences = true});
+    failing = "stop web n1, ";
+    break_files();
+    ck_assert(text_starts_with(stack_carry_out(), "stop web n1, "));
+    bench_wait(&b, b.core->fence_after_ms);
+    stack_carry_out();
+    ck_assert(node_is_off(core_node(b.core, 0)));
+    expect_all_on(1);
+}
+
+TEST(a_failed_start_gives_up_the_node_for_the_whole_group)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "start web n2, ";
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    expect(STOPS "stop files n1, " STARTS_ON(
+        "n2") "stop web n2, stop app n2, stop files n2, " STARTS_ON("n1"));
+    expect_all_on(0);
+}
+
+TEST(a_restart_whose_dependant_does_not_stop_is_not_made_and_costs_no_budget)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "stop web n1, ";
+    bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
+    ck_assert_ptr_null(strstr(stack_carry_out(), "files"));
+    ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, FILES_N1))->restarts.count, 0);
+}
+
+TEST(a_paused_dependant_holds_nothing_up)
+{
+    stack_open((struct stack){.is_group = false});
+    bench_ask(&b, VERB_PAUSE_OBJECT, "web", "");
+    bench_ask(&b, VERB_RESTART, "files", "");
+    expect("stop app n1, restart files n1, start app n1, ");
+}
+
+static void report_boot(uint64_t boot)
+{
+    bench_take(&b, (struct fact){.kind = FACT_REACH,
+                                 .reach = {.controller = 1,
+                                           .node = "n1",
+                                           .reachable = true,
+                                           .text = "",
+                                           .frozen = "",
+                                           .boot = boot}});
+}
+
+TEST(after_a_boot_nothing_starts_on_an_old_result)
+{
+    stack_open((struct stack){.is_group = true});
+    report_boot(1);
+    report_boot(2);
+    bench_say(&b, 1, APP_N1, STATE_CRITICAL);
+    expect("");
+    ck_assert_int_eq(service(APP)->rule, RULE_DEPENDENCY);
+    bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
+    expect(STOPS "restart files n1, ");
+    bench_say(&b, 1, FILES_N1, STATE_OK);
+    ck_assert(text_starts_with(stack_carry_out(), "start app n1, "));
+}
