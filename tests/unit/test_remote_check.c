@@ -183,6 +183,12 @@ static void unlock_file(void *data)
     close(*(const int *)data);
 }
 
+static void expire_and_unlock(void *data)
+{
+    clock_advance(check.timeout_ms);
+    unlock_file(data);
+}
+
 TEST(a_timeout_that_the_node_notices_first_is_one)
 {
     /* It finds the timeout(1) of await_command, prints that, and sends it the signal of its timer.
@@ -194,10 +200,11 @@ TEST(a_timeout_that_the_node_notices_first_is_one)
         "tr '\\0' ' ' </proc/$t/cmdline; kill -ALRM $t; exec sleep 1000";
     char path[] = "/tmp/ephor-remote-XXXXXX";
     int fd = lock_new_file(path);
-    struct timer *expiry = timer_new(t.context.loop, unlock_file, &fd);
+    struct timer *expiry = timer_new(t.context.loop, expire_and_unlock, &fd);
+    clock_use_idle(); /* The node sleeps in real time while it ends the processes. */
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", "exit 124"), UNKNOWN, "bad-exit", "exit status 124");
     timer_stop(beat);
-    timer_start(expiry, check.timeout_ms, 0);
+    timer_start(expiry, BEAT_MS, 0);
     ASSERT_OBSERVED(ASK("/bin/sh", "-c", script, path), CRITICAL, "hung", "timeout 60 cat");
     timer_free(expiry);
     unlink(path);
