@@ -309,7 +309,8 @@ if !SANITIZE
 check_PROGRAMS += stage_counted
 EXTRA_LIBRARIES = libcounted.a
 CLEANFILES += libcounted.a
-libcounted_a_SOURCES = $(libstatus_a_SOURCES) $(libmachine_a_SOURCES) $(libcore_a_SOURCES) $(libbase_a_SOURCES)
+# Other targets distribute these files. "make dist" fails if its list has more than 128 KiB.
+nodist_libcounted_a_SOURCES = $(libstatus_a_SOURCES) $(libmachine_a_SOURCES) $(libcore_a_SOURCES) $(libbase_a_SOURCES)
 libcounted_a_CPPFLAGS = $(libstatus_a_CPPFLAGS)
 libcounted_a_CFLAGS = $(libstatus_a_CFLAGS) -fsanitize-coverage=trace-pc
 $(libcounted_a_OBJECTS): override CFLAGS = -O0 -w
