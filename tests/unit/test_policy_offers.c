@@ -847,6 +847,19 @@ TEST(test_a_file_may_undo_a_rollback_of_its_own_controller)
     check_reload(EDITED DB, NULL);
 }
 
+TEST(test_a_version_that_was_taken_back_may_be_applied_again)
+{
+    found_cluster(PLAIN DB);
+    check_reload(PLAIN, NULL);
+    commit();
+    file_base_follow(&q);
+    roll_back(0, "");
+    commit();
+    offer_file(COMPARISON, PLAIN DB);
+    file_base_follow(&q);
+    check_offer(APPLY, PLAIN, NULL);
+}
+
 TEST(test_the_author_may_have_the_same_file)
 {
     found_cluster(PLAIN);

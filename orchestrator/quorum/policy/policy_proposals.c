@@ -303,18 +303,21 @@ struct offered_file {
 
 /* A change may be undone by the file of the controller on which it was applied, and by a copy of
  * that file. A controller without a base may be a new one that has the name of its predecessor.
- * A rollback comes from no file, so that of its controller may still lack what it has restored. */
+ * A rollback comes from no file, so that of its controller may still lack what it has restored.
+ * Once the file has had the restored policy, it may return to the one that was taken back. */
 static enum undoable may_undo(const void *data, const struct past_policy *policy)
 {
     const struct offered_file *file = data;
     const struct quorum *q = file->quorum;
     bool is_own = strcmp(controller_of(policy), q->controller_name) == 0;
+    bool is_rollback = text_starts_with(policy->changes, ROLLBACK_PREFIX);
     if ((is_own && cluster_is_alone(q)) ||
+        (is_rollback && policy - q->machine.history.policies <= file_base_find(q)) ||
         file_survey_agrees(q, controller_of(policy), file->digest))
         return UNDO_ALL;
     if (!is_own || file_base_find(q) == NONE)
         return UNDO_NOTHING;
-    return text_starts_with(policy->changes, ROLLBACK_PREFIX) ? UNDO_ALL_BUT_ADDITIONS : UNDO_ALL;
+    return is_rollback ? UNDO_ALL_BUT_ADDITIONS : UNDO_ALL;
 }
 
 static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *offer,
