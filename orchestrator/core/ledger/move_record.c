@@ -216,6 +216,12 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
     note_stopped(core, s);
 }
 
+static void isolate(struct core *core, struct service *s, const char *why, struct effects *effects)
+{
+    move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
+    isolation_begin(core, number_of(core, s), why, effects);
+}
+
 static void fence(struct core *core, struct service *s, const char *why, struct effects *effects)
 {
     core->is_fence_stale = true;
@@ -310,6 +316,12 @@ static void start(struct core *core, struct service *s, struct effects *effects)
                 s->run == RUN_ACTIVE ? "start" : "promote", core_node_of(core, s->target)->name);
 }
 
+static void confirm(struct core *core, struct service *s, struct effects *effects)
+{
+    move_set_phase(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
+    verdict_ask(core, core_member(core, s->target)->checks, effects);
+}
+
 static void finish(struct core *core, struct service *s, const char *doubt, struct effects *effects)
 {
     if (doubt[0] != '\0')
@@ -319,27 +331,36 @@ static void finish(struct core *core, struct service *s, const char *doubt, stru
     move_finish(core, number_of(core, s), effects);
 }
 
+static void change_goal(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    struct service *s = core_service(core, step->service);
+    const struct decision *d = &step->decision;
+    if (step->action == ACTION_SET_GOAL) {
+        set_goal(core, s, d, effects);
+    } else if (step->action == ACTION_ADOPT) {
+        move_adopt(core, step->service, d, effects);
+    } else if (step->action == ACTION_REDIRECT) {
+        redirect(core, s, d, effects);
+    } else if (step->action == ACTION_ABANDON) {
+        abandon(core, s, d, effects);
+    } else {
+        if (s->phase == PHASE_VERIFYING)
+            budget_spend(&core_change_service(core, s)->moves, core->at_ms);
+        move_note_failure(core, step->service, d->text, effects);
+    }
+}
+
 void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
 {
     struct service *s = core_service(core, step->service);
     const struct decision *d = &step->decision;
     switch (step->action) {
     case ACTION_SET_GOAL:
-        set_goal(core, s, d, effects);
-        break;
     case ACTION_ADOPT:
-        move_adopt(core, step->service, d, effects);
-        break;
     case ACTION_REDIRECT:
-        redirect(core, s, d, effects);
-        break;
     case ACTION_ABANDON:
-        abandon(core, s, d, effects);
-        break;
     case ACTION_GIVE_UP:
-        if (s->phase == PHASE_VERIFYING)
-            budget_spend(&core_change_service(core, s)->moves, core->at_ms);
-        move_note_failure(core, step->service, d->text, effects);
+        change_goal(core, step, effects);
         break;
     case ACTION_CLEAR:
         clear(core, s, effects);
@@ -348,8 +369,7 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
         stop(core, s, effects);
         break;
     case ACTION_ISOLATE:
-        move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
-        isolation_begin(core, step->service, d->text, effects);
+        isolate(core, s, d->text, effects);
         break;
     case ACTION_FENCE:
         fence(core, s, d->text, effects);
@@ -383,8 +403,7 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
         start(core, s, effects);
         break;
     case ACTION_CONFIRM:
-        move_set_phase(core, s, PHASE_VERIFYING, service_settings(s)->restart_grace_ms);
-        verdict_ask(core, core_member(core, s->target)->checks, effects);
+        confirm(core, s, effects);
         break;
     case ACTION_FINISH:
         finish(core, s, d->text, effects);
