@@ -133,6 +133,7 @@ FAST_UNITS = \
 	test_policy_diff \
 	test_policy_forms \
 	test_policy_offers \
+	test_policy_older_files \
 	test_policy_walk \
 	test_orderly_stop \
 	test_presence \
@@ -446,8 +447,10 @@ test_policy_changes_SOURCES = tests/unit/test_policy_changes.c
 test_policy_diff_SOURCES = tests/unit/test_policy_diff.c
 test_policy_diff_LDFLAGS = $(AM_LDFLAGS) $(COUNT_COMPARISONS)
 test_policy_forms_SOURCES = tests/releases/test_policy_forms.c
-test_policy_offers_SOURCES = tests/unit/test_policy_offers.c
+test_policy_offers_SOURCES = tests/unit/test_policy_offers.c tests/unit/policy_offers_fixture.h
 test_policy_offers_CFLAGS = $(WITH_LITERALS)
+test_policy_older_files_SOURCES = tests/unit/test_policy_older_files.c
+test_policy_older_files_CFLAGS = $(WITH_LITERALS)
 test_policy_walk_SOURCES = tests/unit/test_policy_walk.c
 test_postgres_SOURCES = tests/unit/test_postgres.c
 test_orderly_stop_SOURCES = tests/unit/test_orderly_stop.c
