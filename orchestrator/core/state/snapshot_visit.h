@@ -107,12 +107,15 @@ static inline void visit_index(struct visit *v, int32_t *value, int32_t count)
         *value = (int32_t)raw;
 }
 
-/* A number below `count`: an enum. */
+/* An enum below `count`. A damaged value is not stored, because later visits index tables by it. */
 static inline void visit_u8(struct visit *v, uint8_t *value, uint8_t count)
 {
-    visit_bytes(v, value, 1);
-    if (*value >= count)
+    uint8_t raw = *value;
+    visit_bytes(v, &raw, 1);
+    if (raw >= count)
         v->failed = true;
+    else if (raw != *value)
+        *value = raw;
 }
 
 static inline void visit_u16(struct visit *v, uint16_t *value)
