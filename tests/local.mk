@@ -189,6 +189,8 @@ include tests/fuzz/local.mk
 include tests/raft/explorer.mk
 include tests/sim/local.mk
 include tests/generated/local.mk
+include tests/stop/local.mk
+include tests/definitions/local.mk
 include tests/past/local.mk
 include tests/problems/local.mk
 include tests/system/local.mk

@@ -83,13 +83,14 @@ struct core *core_init_zeroed(void *block, const struct core_shape *shape)
     core->shape = *shape;
     lay_out(core, shape);
     core->rules = core_rules_first;
+    core->plan_due_ms = NEVER_MS;
     for (int i = 0; i < BUDGET_MAX; i++)
         core->left[i].node = NONE;
     init_from(core, 0, 0);
     for (int32_t i = 0; i < core_service_count(core); i++) {
         struct service *s = core_service(core, i);
         s->active = s->from = s->target = NONE;
-        s->deadline_ms = s->wake_ms = NEVER_MS;
+        s->deadline_ms = s->wake_ms = s->plan_ms = NEVER_MS;
         s->verdict = STATE_UNKNOWN;
     }
     for (int32_t i = 0; i < core_member_count(core); i++) {

@@ -74,8 +74,7 @@ enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 1
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
 enum { RULES_HEALTH = 17, RULES_ALONE = 17 };
-enum { RULES_NAMED = 18 };
-enum { RULES_PLANNER = 19 }; /* Only tests support these rules so far. */
+enum { RULES_NAMED = 18, RULES_PLANNER = 18 };
 enum { RULES_SCORES = 17, RULES_ISOLATION = 17, RULES_MONITOR = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */
@@ -146,6 +145,7 @@ struct core {
         struct fallback fallback;
         struct parting parting;
         struct time_gaps gaps;
+        uint64_t directed_index;       /* Steps that were planned before this entry are void. */
         struct budget fences;          /* Rule 23 has begun these. */
         uint32_t rules;                /* The cluster follows this version. */
         bool is_controller_list_known; /* Until then, every controller that reports counts. */
@@ -189,6 +189,7 @@ struct core {
     uint32_t ids_end;      /* So many bytes of ids are in use. */
     size_t mark_offset;    /* The marks of stale and busy services are here; see stale.h. */
     int64_t due_ms;        /* No unchanged service needs a decision before this time. */
+    int64_t plan_due_ms;   /* The same holds for the planner. */
     size_t name_offset;    /* The hash tables of names are here; see names.h. */
     bool has_names;
 };
@@ -363,13 +364,18 @@ void core_grow(struct core *core, uint32_t nodes, uint32_t checks);
 void core_adopt_appended(struct core *core, const struct core_shape *before,
                          const struct fact *tick, struct effects *effects);
 
+/* Copies a state into a block of core_size bytes from calloc, and leaves unused records untouched.
+ */
+struct core *core_copy(void *block, const struct core *core);
+
 /* ---- the step */
 
 /* Applies one fact, and overwrites the effects. A malformed or outdated fact only advances the
  * time. */
 void core_step(struct core *core, const struct fact *fact, struct effects *effects);
 
-/* Makes the decisions that follow from a change of the state outside a step. */
+/* Makes the decisions that follow from a change of the state outside a step. Unless the steps of
+ * the planner come from the log (effects.is_logged), this and core_step also plan and take them. */
 void core_settle(struct core *core, struct effects *effects);
 
 /* Makes the next step evaluate every object. Call it after changing the state outside a step. */
@@ -427,8 +433,8 @@ int32_t core_find_vip(const struct core *core, const char *name);
 int32_t core_find_check(const struct core *core, const char *id);
 
 /* Returns the phase that views show. The first that applies wins: the phase of a move, "following"
- * while the head of its group moves, "placing" without an active member, the step of that member,
- * and "steady". */
+ * while the head of its group moves, "stopped" on request, "placing" without an active member, the
+ * step of that member, and "steady". */
 const char *core_service_phase(const struct core *core, int32_t service);
 
 /* Returns the name of the paused object, such as "web", "n1" or "web/n1". */
@@ -456,7 +462,7 @@ const char *core_member_text(const struct core *core, int32_t member, char text[
 /* Does this member serve: is it the active one, or one of those that have an address? */
 bool core_is_active(const struct core *core, int32_t member);
 
-/* Is this member stopped on purpose, because its service runs only on the active member? */
+/* Is this member stopped on purpose: as a standby, on request, or for a service that it needs? */
 bool core_is_idle(const struct core *core, int32_t member);
 
 /* Returns the nodes of the active members, such as "n1, n3", or NULL if there are none. */

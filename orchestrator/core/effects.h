@@ -39,6 +39,7 @@ struct diagnoser {
 
 struct effects {                       /* It has to be zeroed before its first use. */
     const struct diagnoser *diagnoser; /* Without one, the journal contains no diagnoses. */
+    bool is_logged;                    /* The steps of the planner come as facts of their own. */
     struct journal_line lines[EFFECTS_MAX];
     struct journal_line *more_lines; /* borrowed room for those behind them; see effects_line */
     uint32_t more_max;

@@ -29,6 +29,7 @@ enum fact_kind {
     FACT_READY,
     FACT_POSITIONS,
     FACT_HISTORY,
+    FACT_STEPS,
 };
 
 /* X(name, its name in the enum Verb of the messages). FENCE switches a node off; FENCED declares
@@ -46,7 +47,9 @@ enum fact_kind {
     X(RESTART, RESTART_MEMBER)          \
     X(RECHECK, RECHECK)                 \
     X(ADOPT, ADOPT)                     \
-    X(HAND_BACK, HAND_BACK)
+    X(HAND_BACK, HAND_BACK)             \
+    X(STOP, STOP_SERVICE)               \
+    X(START, START_SERVICE)
 
 enum { RULES_RESTART_RECHECK = 16 };
 
@@ -127,6 +130,8 @@ struct history_change { /* See data_hold.h. */
     bool was_serving;
 };
 
+struct plan_step;
+
 /* All pointers are borrowed for the step. Strings are never NULL. */
 struct fact {
     enum fact_kind kind;
@@ -165,8 +170,10 @@ struct fact {
                                does not */
             bool accepts_loss; /* FAILOVER, RESUME_OBJECT: rule 34 */
             bool is_stopped; /* FAILOVER: a person declares that (rule 16); automation never does */
+            bool is_assumed; /* The API has made that declaration by default. */
             bool allows_outage; /* MAINTENANCE_ON: also of a needed synchronous standby */
             bool is_done;       /* ADOPT, HAND_BACK: a person vouches for the other program */
+            const char *hold; /* The planner refuses it for this reason; "" or NULL: It does not. */
         } request;
         struct {
             uint32_t controller;
@@ -237,6 +244,12 @@ struct fact {
             uint32_t count;
         } census;
         struct history_change history;
+        struct {
+            uint64_t index; /* The planner has read the state after this entry. */
+            uint32_t count;
+            bool (*read)(const void *source, uint32_t i, struct plan_step *step);
+            const void *source;
+        } steps;
     };
 };
 

@@ -1,5 +1,5 @@
-/* A life cycle decides on moves and restarts, and advances them. Each version of the rules has one.
- */
+/* A life cycle keeps the ledger up to date within an entry of the log. That of the released rules
+ * (past/) also decides there. From RULES_PLANNER on, decisions come as steps of the planner. */
 #ifndef CORE_LIFE_CYCLE_H
 #define CORE_LIFE_CYCLE_H
 
@@ -10,10 +10,6 @@ struct life_cycle {
     bool (*advance_member)(struct core *core, int32_t member, struct effects *effects);
     bool (*advance_service)(struct core *core, int32_t service, struct effects *effects);
 
-    /* Where should the service be, or what does it wait for? This changes nothing. */
-    void (*decide)(const struct core *core, int32_t service, struct rule_trace *trace,
-                   struct decision *d);
-
     /* A command or hook of a move has ended. Returns false if no such order is open. */
     bool (*take_outcome)(struct core *core, int32_t service, const struct fact *f,
                          struct effects *effects);
@@ -23,8 +19,8 @@ struct life_cycle {
     void (*give_up)(struct core *core, int32_t service, const char *why, struct effects *effects);
 
     /* Operators ask for a move to this member, or for its restart. `d` learns why not. */
-    bool (*holds_request)(const struct core *core, int32_t target, struct decision *d);
-    bool (*holds_restart)(const struct core *core, int32_t member, struct decision *d);
+    bool (*holds_request)(const struct core *core, const struct fact *f, int32_t member,
+                          struct decision *d);
     void (*begin_move)(struct core *core, int32_t service, int32_t target, enum rule cause,
                        const char *why, struct effects *effects);
     void (*begin_restart)(struct core *core, int32_t member);

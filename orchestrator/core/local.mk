@@ -30,6 +30,9 @@ libcore_a_SOURCES = \
 	orchestrator/core/addresses/vip_visibility.c orchestrator/core/addresses/vip_visibility.h \
 	orchestrator/core/addresses/vips.c orchestrator/core/addresses/vips.h \
 	orchestrator/core/ledger/activity.c orchestrator/core/ledger/activity.h \
+	orchestrator/core/ledger/address_record.c orchestrator/core/ledger/address_record.h \
+	orchestrator/core/ledger/review.c orchestrator/core/ledger/review.h \
+	orchestrator/core/ledger/stop_request.c orchestrator/core/ledger/stop_request.h \
 	orchestrator/core/ledger/causes.c orchestrator/core/ledger/causes.h \
 	orchestrator/core/ledger/data.c orchestrator/core/ledger/data.h \
 	orchestrator/core/ledger/data_choice.c orchestrator/core/ledger/data_choice.h \
@@ -53,8 +56,11 @@ libcore_a_SOURCES = \
 	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
 	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
 	orchestrator/core/plan/goals.c \
+	orchestrator/core/plan/addresses.c \
+	orchestrator/core/plan/clones.c \
+	orchestrator/core/plan/next_step.h \
 	orchestrator/core/plan/holds.c orchestrator/core/plan/holds.h \
-	orchestrator/core/plan/life_cycle.c \
+	orchestrator/core/plan/planner.c \
 	orchestrator/core/plan/move_steps.c \
 	orchestrator/core/plan/order.c orchestrator/core/plan/order.h \
 	orchestrator/core/plan/plan.h \
@@ -96,7 +102,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/decide_restart.c \
 	orchestrator/core/rules/dependencies.c orchestrator/core/rules/dependencies.h \
 	orchestrator/core/rules/evidence.c orchestrator/core/rules/evidence.h \
-	orchestrator/core/rules/explain.c \
+	orchestrator/core/explain.c \
 	orchestrator/core/rules/failover_request.c \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
 	orchestrator/core/rules/fit_best.c \
@@ -113,6 +119,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/rules/rule_trace.c orchestrator/core/rules/rule_trace.h \
 	orchestrator/core/rules/rules.c \
 	orchestrator/core/rules/shared_cause.c orchestrator/core/rules/shared_cause.h \
+	orchestrator/core/rules/shares.c orchestrator/core/rules/shares.h \
 	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/target_node.c orchestrator/core/rules/target_node.h \
@@ -121,6 +128,7 @@ libcore_a_SOURCES = \
 	orchestrator/core/state/names.c orchestrator/core/state/names.h \
 	orchestrator/core/state/records.c \
 	orchestrator/core/state/snapshot.c orchestrator/core/state/snapshot.h \
+	orchestrator/core/state/snapshot_ledger.c \
 	orchestrator/core/state/snapshot_membership.c \
 	orchestrator/core/state/snapshot_replication.c \
 	orchestrator/core/state/snapshot_restraint.c \

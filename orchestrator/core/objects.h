@@ -278,6 +278,7 @@ struct member {
         bool was_lost : 1;    /* at the last review */
         bool is_repair : 1;   /* It has just recovered, or replaced a lost member. */
         bool is_selected : 1; /* Its node counts as absent only because it left other services. */
+        bool has_worked : 1;  /* This instance of a clone has, since the boot of its node. */
         bool was_down;        /* It is UNKNOWN, and was CRITICAL before. */
         bool had_peer;        /* When it was last seen to serve, another member served, too. */
         int64_t since_ms;     /* of the verdict */
@@ -312,8 +313,17 @@ struct member_probe {
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
 
+struct member_instance {   /* What else the ledger knows of the instance on a member. */
+    uint64_t former_index; /* It was started under this policy, whose definition was another. */
+    int64_t halt_again_ms; /* Its stop as a clone has failed, and is not repeated until then. */
+    uint8_t failed_halts;  /* in a row, up to FAILED_STOPS_MAX */
+    bool is_halted;        /* It is part of a clone, and Ephor has stopped it. */
+    bool is_declared;      /* A person has said that it is stopped. */
+};
+
 struct member_more { /* More state, for members that have failed or were restarted. */
     struct onset onset;
+    struct member_instance instance;
     struct member_probe probe;
     struct budget restarts;
     uint32_t tries;           /* restarts in this incident */
@@ -356,15 +366,18 @@ struct service {
         bool awaits_after;            /* A move lasts until the hook after it has ended. */
         bool takes_vips_first;        /* It is started after its addresses have arrived. */
         bool can_restart;
+        bool is_clone; /* It runs everywhere, and each instance can be stopped and started. */
         bool failback_auto;
     });
     /* scratch */
-    bool is_tied;       /* It has ties, or others have some with it. */
-    bool is_needed : 1; /* Its failure holds the restarts of others. */
-    bool has_followers; /* Others are `together` with it. */
-    bool has_users : 1; /* Others require it. */
-    bool is_apart : 1;  /* It is `apart` from another one. */
-    bool has_more;      /* see core_service_more */
+    bool is_tied;        /* It has ties, or others have some with it. */
+    bool is_needed : 1;  /* Its failure holds the restarts of others. */
+    bool has_followers;  /* Others are `together` with it. */
+    bool has_users : 1;  /* Others require it. */
+    bool is_apart : 1;   /* It is `apart` from another one. */
+    bool is_stopped : 1; /* It is to be stopped, by its own request or another: stop_request.h. */
+    bool has_more;       /* see core_service_more */
+    int64_t plan_ms;     /* when the planner has to look again; only the leader knows that */
     STRUCT_GROUP(state, {
         uint8_t phase;        /* enum phase */
         uint8_t cause;        /* enum rule, which began the open move */
@@ -406,6 +419,12 @@ struct pool_state {    /* of a service with discovered members: rules/membership
     bool has_serving;
 };
 
+struct stop_request { /* of an operator; see stop_request.h */
+    int64_t since_ms; /* 0: There is none. */
+    char author[NAME_SIZE];
+    char reason[TEXT_SIZE];
+};
+
 struct service_more {
     STRUCT_GROUP(policy, {
         struct tie ties[DEPENDENCIES_MAX];
@@ -416,6 +435,8 @@ struct service_more {
     int32_t role_vip; /* scratch: the VIP of its leased role, plus 1 */
     STRUCT_GROUP(state, {
         struct onset onset;
+        struct stop_request stop;
+        bool is_resting; /* It was stopped on request, and its next start is not over. */
         struct budget moves;
         int64_t moved_ms;        /* of the last move; 0: never */
         int32_t after_member;    /* the target of the last move, while its hook runs */

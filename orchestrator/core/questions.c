@@ -1,14 +1,18 @@
 /* What views, rolls and pairs ask of the life cycle, which they cannot include. */
 #include "orchestrator/core/questions.h"
 
-#include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/past/past.h"
+#include "orchestrator/core/plan/plan.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/decide.h"
 
 void core_decide(const struct core *core, int32_t service, struct rule_trace *trace,
                  struct decision *decision)
 {
-    life_cycle_of(core)->decide(core, service, trace, decision);
+    if (core->rules < RULES_PLANNER)
+        past_decide(core, service, trace, decision);
+    else
+        plan_decide(core, service, trace, decision);
 }
 
 bool core_is_stuck(const struct core *core, int32_t service)

@@ -6,7 +6,9 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
@@ -78,8 +80,11 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
     if (cutover_is_open(core, s))
         return cutover_advance(core, service, effects);
     if (data_hold_applies(core, service)) {
-        struct decision d;
-        life_cycle_of(core)->decide(core, service, NULL, &d);
+        struct decision d = {.target = NONE, .wake_ms = NEVER_MS};
+        if (core->rules < RULES_PLANNER)
+            past_decide(core, service, NULL, &d);
+        else
+            data_hold_decides(core, service, NULL, &d);
         steady_settle_held(core, service, &d, effects);
         return false;
     }
@@ -118,6 +123,16 @@ static void wake_by(struct service *s, int64_t at_ms)
         s->wake_ms = at_ms;
 }
 
+/* The steps of one service mostly follow each other. */
+static void list_settled(struct effects *effects, int32_t service)
+{
+    if (effects == NULL || effects->settled_count > SETTLED_MAX ||
+        (effects->settled_count > 0 && effects->settled[effects->settled_count - 1] == service))
+        return;
+    if (effects->settled_count++ < SETTLED_MAX)
+        effects->settled[effects->settled_count - 1] = service;
+}
+
 /* Returns whether anything moved. */
 static bool settle_service(struct core *core, int32_t service, struct effects *effects)
 {
@@ -131,8 +146,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         moved = true;
     }
     parting_note_service(core, service);
-    if (effects != NULL && effects->settled_count++ < SETTLED_MAX)
-        effects->settled[effects->settled_count - 1] = service;
+    list_settled(effects, service);
     /* What the last decision waited for ended when the move began. */
     if (core->rules >= RULES_TRUTHFUL && ledger_progress(s) < GOAL_SERVING &&
         core->rules < RULES_PLANNER)
@@ -157,6 +171,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     enum state state = core->has_sources && s->member_count == 0
                            ? watch_empty(core, s)
                            : service_state_judge(core, service);
+    state = stop_request_review(core, service, state);
     if (state != s->verdict) {
         if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;
@@ -174,21 +189,43 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     return moved;
 }
 
+static void settle_stale(struct core *core, int32_t service, bool has_moved,
+                         struct effects *effects)
+{
+    stale_settle(core, service);
+    has_moved |= settle_service(core, service, effects);
+    core->is_fence_stale |= has_moved;
+    if (has_moved && core_service(core, service)->is_tied)
+        stale_tied(core);
+    stale_settle(core, service);
+    stale_note(core, service);
+    if (has_moved)
+        command_limit_count(core);
+}
+
+void settle_if_stale(struct core *core, int32_t service, struct effects *effects)
+{
+    if (stale_has(core, service))
+        settle_stale(core, service, false, effects);
+}
+
+/* A note moves nothing, but the order of services depends on what they wait for. */
+bool settle_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    if (!ledger_accept(core, step, effects))
+        return false;
+    stale_service(core, step->service);
+    settle_stale(core, step->service,
+                 !step_is_note(step) || core_service(core, step->service)->is_tied, effects);
+    return true;
+}
+
 /* All services that are to be looked at. True if others are to be looked at after that: those with
  * a tie to one that moved, or that share a node with it. */
 static bool settle_services(struct core *core, struct effects *effects)
 {
-    for (int32_t i = stale_next(core, 0); i != NONE; i = stale_next(core, i + 1)) {
-        stale_settle(core, i);
-        bool moved = settle_service(core, i, effects);
-        core->is_fence_stale |= moved;
-        if (moved && core_service(core, i)->is_tied)
-            stale_tied(core);
-        stale_settle(core, i);
-        stale_note(core, i);
-        if (moved)
-            command_limit_count(core);
-    }
+    for (int32_t i = stale_next(core, 0); i != NONE; i = stale_next(core, i + 1))
+        settle_stale(core, i, false, effects);
     return stale_next(core, 0) != NONE;
 }
 

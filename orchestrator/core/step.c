@@ -6,6 +6,8 @@
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/plan/plan.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/outcomes.h"
 #include "orchestrator/core/replication/replication.h"
@@ -146,9 +148,18 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
 
 /* ---------------------------------------------------------------- requests of operators */
 
-static void apply_request(struct core *core, const struct fact *f, struct effects *effects)
+static void apply_request(struct core *core, const struct fact *request, struct effects *effects)
 {
+    char hold[LINE_SIZE];
+    struct fact judged = *request;
+    const struct fact *f = &judged;
+    if (!effects->is_logged && core->rules >= RULES_PLANNER)
+        judged.request.hold = plan_judge_request(core, request, hold);
     switch (f->request.verb) {
+    case VERB_STOP:
+    case VERB_START:
+        stop_request_apply(core, f, effects);
+        break;
     case VERB_FAILOVER:
         request_failover(core, f, effects);
         break;
@@ -183,25 +194,72 @@ static void apply_request(struct core *core, const struct fact *f, struct effect
     }
 }
 
+/* ---------------------------------------------------------------- steps of the planner */
+
+/* These facts only measure or report. Had one come a moment later, it would have found the steps
+ * taken, so it voids at most those of a service whose ledger it changes. */
+static bool is_measurement(enum fact_kind kind)
+{
+    return kind == FACT_OPINIONS || kind == FACT_CENSUS || kind == FACT_TICK ||
+           kind == FACT_OUTCOME || kind == FACT_REACH || kind == FACT_READY ||
+           kind == FACT_POSITIONS;
+}
+
+/* Each step was planned for the state after the earlier ones. One that no longer fits therefore
+ * voids the later steps of services that may depend on it. The leader then plans again. */
+static void apply_steps(struct core *core, const struct fact *f, struct effects *effects)
+{
+    bool has_refused = false;
+    int32_t refused = NONE;
+    if (core->rules < RULES_PLANNER || f->steps.index < core->directed_index ||
+        f->steps.index < core->policy_index)
+        return;
+    recovery_settle(core, effects);
+    for (uint32_t i = 0; i < f->steps.count; i++) {
+        struct plan_step step;
+        if (!f->steps.read(f->steps.source, i, &step) || step.service < 0 ||
+            step.service >= core_service_count(core))
+            return;
+        const struct service *s = core_service(core, step.service);
+        if (step.service == refused ||
+            (has_refused && (s->is_tied || step.action == ACTION_SET_GOAL)))
+            continue;
+        settle_if_stale(core, step.service, effects);
+        if (step.digest != step_digest(core, &step) || !settle_take_step(core, &step, effects)) {
+            refused = step.service;
+            has_refused |= s->is_tied;
+        }
+    }
+}
+
 /* ---------------------------------------------------------------- the step itself */
 
-void core_step(struct core *core, const struct fact *f, struct effects *effects)
+static void begin_step(struct core *core, const struct fact *f, struct effects *effects)
 {
     effects_clear(effects);
     effects->is_muted = core->is_muted;
     core->index = f->index;
     core->is_stale |= core->rules >= RULES_SAFE && f->term != core->term;
+    if (core->rules >= RULES_PLANNER &&
+        (f->term != core->term || (!is_measurement(f->kind) && f->kind != FACT_STEPS)))
+        core->directed_index = f->index;
     core->term = f->term;
     if (f->at_ms > core->at_ms)
         core->at_ms = f->at_ms; /* core time never runs backwards */
     core->wall_ms = f->wall_ms;
     core->is_fence_stale |=
         f->kind != FACT_OPINIONS && f->kind != FACT_CENSUS && f->kind != FACT_TICK;
+}
+
+void core_step(struct core *core, const struct fact *f, struct effects *effects)
+{
+    begin_step(core, f, effects);
     switch (f->kind) {
     case FACT_OPINIONS:
         apply_opinions(core, f, effects);
         break;
     case FACT_TICK:
+    case FACT_STEPS:
         break;
     case FACT_OUTCOME:
         if (f->outcome.kind == ORDER_CUTOVER)
@@ -254,13 +312,19 @@ void core_step(struct core *core, const struct fact *f, struct effects *effects)
     pause_end_expired(core, effects);
     profile_end_fallback(core, effects);
     verdict_refresh(core, effects);
-    recovery_settle(core, effects);
+    if (f->kind == FACT_STEPS)
+        apply_steps(core, f, effects);
+    core_settle(core, effects);
     journal_add_diagnoses(core, effects, core_is_gathered(core, NULL, NULL));
 }
 
 void core_settle(struct core *core, struct effects *effects)
 {
     recovery_settle(core, effects);
+    if (core->rules < RULES_PLANNER || (effects != NULL && effects->is_logged))
+        return;
+    while (plan_take_steps(core, NULL, effects))
+        recovery_settle(core, effects);
 }
 
 static int64_t sooner(int64_t a, int64_t b)
@@ -286,13 +350,13 @@ int64_t core_next_deadline(const struct core *core)
     }
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        next_ms = sooner(next_ms, activity_next_ms(core, s));
+        next_ms = sooner(next_ms, sooner(activity_next_ms(core, s), s->plan_ms));
     }
     return next_ms;
 }
 
 int64_t core_next_look(const struct core *core)
 {
-    return core->due_ms <= core->at_ms ? core_next_deadline(core)
-                                       : sooner(next_other_ms(core), core->due_ms);
+    int64_t due_ms = sooner(core->due_ms, core->plan_due_ms);
+    return due_ms <= core->at_ms ? core_next_deadline(core) : sooner(next_other_ms(core), due_ms);
 }

@@ -163,7 +163,8 @@ enum dependency_kind {
       "it may run here although it is active elsewhere, and is being stopped")                    \
     X(REJOINING, "rejoining", "it is being made a standby of the new primary")                    \
     X(CLEARING, "clearing", "the services that require it are stopped first")                     \
-    X(DETACHING, "detaching", "it is being disconnected from the old primary")
+    X(DETACHING, "detaching", "it is being disconnected from the old primary")                    \
+    X(HALTING, "stopping", "its instance is being stopped")
 
 /* UNUSED is never stored: views show it in place of FREE. */
 #define VIP_PHASE_LIST(X)                                                                \
@@ -304,7 +305,11 @@ enum dependency_kind {
     X(53, PROVIDER, "provider", \
       "a planned move waits while a provider fails, and is undone if clients cannot follow it") \
     X(54, UNANNOUNCED, "unannounced", \
-      "a service leaves a node that does not announce its address by BGP")
+      "a service leaves a node that does not announce its address by BGP") \
+    X(55, STOPPED, "stopped", \
+      "a service that an operator has stopped stays so, with all that needs it, until a start") \
+    X(56, REDEFINED, "redefined", \
+      "an instance whose definition has changed is stopped with the old one and started again")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

@@ -3,6 +3,7 @@
 #include "orchestrator/machine/fact_message.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/machine/plan_facts.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -214,7 +215,7 @@ static bool outcome_from_message(const Ephor__Outcome *m, struct fact *fact)
     return true;
 }
 
-static bool request_from_message(const Ephor__Request *m, struct fact *fact)
+bool fact_from_request(const Ephor__Request *m, struct fact *fact)
 {
     if ((unsigned)m->verb >= VERB_COUNT)
         return false;
@@ -226,6 +227,7 @@ static bool request_from_message(const Ephor__Request *m, struct fact *fact)
     fact->request.reason = m->reason;
     fact->request.accepts_loss = m->accept_loss;
     fact->request.is_stopped = m->stopped;
+    fact->request.is_assumed = m->assumed;
     fact->request.allows_outage = m->allow_outage;
     fact->request.is_done = m->done;
     fact->request.for_ms = m->for_ms < 0 || m->for_ms > SWITCH_MAX_MS ? SWITCH_MAX_MS : m->for_ms;
@@ -277,8 +279,12 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         return opinions_from_message(m->opinions, fact, changes);
     if (m->body_case == EPHOR__FACT__BODY_OUTCOME)
         return outcome_from_message(m->outcome, fact);
-    if (m->body_case == EPHOR__FACT__BODY_REQUEST)
-        return request_from_message(m->request, fact);
+    if (m->body_case == EPHOR__FACT__BODY_REQUEST) {
+        fact->request.hold = m->hold;
+        return fact_from_request(m->request, fact);
+    }
+    if (m->body_case == EPHOR__FACT__BODY_STEPS)
+        return plan_facts_read(m->steps, fact);
     if (m->body_case == EPHOR__FACT__BODY_CENSUS)
         return census_from_message(m->census, fact, parts->census);
     if (m->body_case == EPHOR__FACT__BODY_POSITIONS)

@@ -24,6 +24,8 @@ Ephor__Fact *fact_unpack(const void *bytes, size_t size, ProtobufCBinaryData *po
 bool fact_from_message(const Ephor__Fact *message, uint64_t index, uint64_t term, struct fact *fact,
                        struct fact_parts *parts);
 
+bool fact_from_request(const Ephor__Request *message, struct fact *fact);
+
 /* Are the times of this fact such as a clock could tell? fact_from_message asks; for a policy,
  * which it does not read, the one who adopts it has to. */
 bool fact_has_times(const Ephor__Fact *message);

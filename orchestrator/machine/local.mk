@@ -14,6 +14,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
+	orchestrator/machine/plan_facts.c orchestrator/machine/plan_facts.h \
 	orchestrator/machine/repair_facts.c orchestrator/machine/repair_facts.h \
 	orchestrator/machine/login_results.c orchestrator/machine/login_results.h \
 	orchestrator/machine/recheck.c orchestrator/machine/recheck.h \

@@ -226,6 +226,9 @@ static bool has_verb(const Ephor__Fact *message, Ephor__Verb verb)
 /* All controllers have to skip what those of an earlier version skip. */
 static bool is_too_new(const struct core *core, const Ephor__Fact *message)
 {
+    if (has_verb(message, EPHOR__VERB__STOP_SERVICE) ||
+        has_verb(message, EPHOR__VERB__START_SERVICE))
+        return core->rules < RULES_PLANNER;
     if (has_verb(message, EPHOR__VERB__ADOPT) || has_verb(message, EPHOR__VERB__HAND_BACK))
         return core->rules < RULES_CUTOVER;
     return core->rules < RULES_RESTART_RECHECK && (has_verb(message, EPHOR__VERB__RESTART_MEMBER) ||
@@ -332,6 +335,7 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
                   const Ephor__Fact *message, struct effects *effects, bool *adopted)
 {
     effects->diagnoser = &journal_diagnoser;
+    effects->is_logged = !machine->plans_itself;
     lend_lines(machine, effects);
     uint32_t rules = gap_facts_begin_entry(machine, term, message);
     take_fact(machine, index, term, message, effects, adopted);
@@ -341,6 +345,7 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "journal",
                     "%u more lines of this entry are left out", effects->dropped);
     effects->more_max = 0;
+    effects->is_logged = false;
 }
 
 void machine_apply(struct machine *machine, uint64_t index, uint64_t term, const void *bytes,

@@ -72,6 +72,7 @@ struct machine {
     struct recheck recheck;
     struct login_results logins;
     struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
+    bool plans_itself;               /* It has no leader whose steps it could read from the log. */
     struct author authors[AUTHORS_MAX];
     struct author last; /* of the last entry applied; id 0: none */
 };

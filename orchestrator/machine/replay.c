@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/machine/plan_facts.h"
 #include "orchestrator/machine/replay_policy.h"
 
 #include <stdlib.h>
@@ -41,6 +42,7 @@ int replay_open(struct replay *r, const Ephor__Policy *policy, int64_t since_wal
     *r = (struct replay){.policy = policy, .since_wall_ms = since_wall_ms};
     machine_init(&r->made);
     machine_init(&r->other);
+    r->other.plans_itself = true;
     r->effects = calloc(1, sizeof(*r->effects));
     r->simulation = (struct simulation){.forecast = &nothing_assumed,
                                         .effects = calloc(1, sizeof(*r->effects)),
@@ -293,13 +295,25 @@ static void apply_discovery(struct replay *r, uint64_t index, uint64_t term,
     }
 }
 
-/* The other history takes an entry; a policy says to it only how late it is. */
+/* Is the leader about to log steps? The other history then plans in that entry, so that equal
+ * orders get equal numbers. */
+static bool awaits_steps(struct replay *r)
+{
+    struct plan_draft *draft = plan_facts_draft(r->made.core);
+    bool is_due = draft != NULL;
+    free(draft);
+    return is_due;
+}
+
+/* The other history takes an entry; a policy and steps say to it only how late it is. */
 static void apply_entry(struct replay *r, uint64_t index, uint64_t term, Ephor__Fact *message)
 {
     Ephor__Tick tick = EPHOR__TICK__INIT;
     translate(r, message);
     Ephor__Fact entry = *message;
-    if (r->policy != NULL && entry.body_case == EPHOR__FACT__BODY_POLICY) {
+    bool has_steps = entry.body_case == EPHOR__FACT__BODY_STEPS;
+    r->other.plans_itself = has_steps || !awaits_steps(r);
+    if (has_steps || (r->policy != NULL && entry.body_case == EPHOR__FACT__BODY_POLICY)) {
         entry.body_case = EPHOR__FACT__BODY_TICK;
         entry.tick = &tick;
     }

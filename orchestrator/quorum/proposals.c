@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
+#include "orchestrator/machine/plan_facts.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
@@ -16,7 +17,7 @@ enum {
     WAIT_MAX_MS = 8000, /* less than an operator's request waits for its answer */
     RESEND_MS =
         1000, /* a leader may drop what it is given, such as before it knows that it leads */
-    TAIL_MAX = 72,
+    TAIL_MAX = 80 + LINE_SIZE,
 };
 
 struct proposal {
@@ -32,6 +33,7 @@ struct proposal {
     int64_t made_ms, sent_ms;
     uint8_t *bytes; /* the packed fact, and room for what is said anew each time: see complete */
     size_t size;
+    bool is_request;
 };
 
 struct early {
@@ -147,9 +149,17 @@ static size_t complete(const struct quorum *q, struct proposal *p, uint64_t prev
 {
     Ephor__Fact tail = EPHOR__FACT__INIT;
     Ephor__Gap gap;
+    char hold[LINE_SIZE];
     tail.previous = previous;
     if (q->is_leading)
         proposals_stamp(q, &tail, &gap);
+    if (q->is_leading && p->is_request) {
+        Ephor__Fact *request = message_unpack(&ephor__fact__descriptor, p->size, p->bytes);
+        plan_facts_judge(q->machine.core, request, hold);
+        tail.hold = hold;
+        request->hold = NULL;
+        ephor__fact__free_unpacked(request, NULL);
+    }
     PRE(ephor__fact__get_packed_size(&tail) <= TAIL_MAX);
     return p->size + ephor__fact__pack(&tail, p->bytes + p->size);
 }
@@ -235,7 +245,9 @@ static void propose_forwarded(struct quorum *q, uint32_t from, Ephor__Fact *fact
     stamp_seat(fact, cluster_seat_of(q, from));
     Ephor__Fact stamped = *fact;
     Ephor__Gap gap;
+    char hold[LINE_SIZE];
     proposals_stamp(q, &stamped, &gap);
+    plan_facts_judge(q->machine.core, &stamped, hold);
     ProtobufCBinaryData bytes = message_to_bytes(&stamped);
     propose_here(q, bytes.data, bytes.len, 0);
     free(bytes.data);
@@ -315,12 +327,14 @@ static void add(struct quorum *q, Ephor__Fact *fact, struct proposal end)
     fact->sequence = ++all->sequence;
     Ephor__Fact unstamped = *fact;
     unstamped.gap = NULL;
+    unstamped.hold = NULL;
     size_t size = ephor__fact__get_packed_size(&unstamped);
     *p = end;
     p->sequence = fact->sequence;
     p->made_ms = now_mono_ms();
     p->bytes = malloc(size + TAIL_MAX);
     p->size = size;
+    p->is_request = fact->body_case == EPHOR__FACT__BODY_REQUEST;
     PRE(p->bytes != NULL);
     message_pack(&unstamped, p->bytes);
     int err = refusal(q, p->kind);
@@ -375,6 +389,7 @@ static bool may_forward(const Ephor__Fact *fact, uint32_t from)
 {
     return fact->author == from && fact->sequence > 0 &&
            fact->body_case != EPHOR__FACT__BODY_TICK &&
+           fact->body_case != EPHOR__FACT__BODY_STEPS &&
            fact->body_case != EPHOR__FACT__BODY_LEADER &&
            fact->body_case != EPHOR__FACT__BODY_CONTROLLER_LIST &&
            fact->body_case != EPHOR__FACT__BODY_OBSERVER &&

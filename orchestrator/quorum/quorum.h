@@ -80,7 +80,7 @@ struct quorum {
     struct age gap;                   /* It stood still for so long before. */
     uint64_t reported_term;           /* the leader fact of this term is in the log */
     bool is_state_withheld;           /* from the status process */
-    bool is_tick_proposed;
+    bool is_tick_proposed, is_plan_proposed;
     struct timer *tick, *orders;
 
     bool is_storage_ok;

@@ -404,6 +404,7 @@ static void start_request(struct action *a)
     m.reason = clean_reason(body, reason);
     m.for_ms = body->for_ms;
     m.stopped = body->stopped;
+    m.assumed = body->stopped && json_object_get(body->json, "stopped") == NULL;
     m.accept_loss = body->accept_loss;
     m.allow_outage = body->allow_outage;
     m.done = body->done && m.verb != EPHOR__VERB__IS_OFF;

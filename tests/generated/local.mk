@@ -33,15 +33,6 @@ generated_core_SOURCES = tests/generated/main.c
 generated_core_CPPFLAGS = $(AM_CPPFLAGS) $(GENERATED_CPPFLAGS)
 generated_core_LDADD = $(TEST_LINKER) libgenerated_core.a $(GENERATED_LIBS)
 
-# The same under the rules of the planner, which the product does not support yet.
-check_PROGRAMS += generated_plan
-FAST_TESTS += generated_plan
-generated_plan_SOURCES = tests/generated/main.c orchestrator/core/rules/rules.c
-generated_plan_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_RULES_MAX=RULES_PLANNER \
-	-DGEN_KNOWN_FAULTS='"$(abs_srcdir)/tests/generated/planner_faults.txt"'
-generated_plan_LDADD = $(generated_core_LDADD)
-EXTRA_DIST += tests/generated/planner_faults.txt
-
 check_PROGRAMS += generated_whole
 VIRTUAL_TESTS += generated_whole
 generated_whole_SOURCES = tests/generated/main.c tests/generated/cluster/whole_cluster.c \

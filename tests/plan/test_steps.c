@@ -29,7 +29,7 @@ static const struct {
 TEST(a_step_has_to_fit_the_state, .rows = COUNT_OF(steps))
 {
     const struct plan_step step = {
-        steps[_i].action, WEB, {.rule = RULE_OPERATOR, .target = steps[_i].member}};
+        steps[_i].action, WEB, {.rule = RULE_OPERATOR, .target = steps[_i].member}, 0, 0};
     stack_open((struct stack){.is_group = false});
     if (steps[_i].stage >= STOPPING)
         bench_ask(&b, VERB_FAILOVER, "web", "n2");

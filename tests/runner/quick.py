@@ -18,7 +18,7 @@ COUNTED_TESTS = ["tests/ctl/test_loop_time.py"]  # They need a third build, whic
 COMPUTING_LIMIT_S = 3600
 BROWSER_TEST = "tests/browser/pages.sh"
 # Scripts among the virtual tests start these.
-SIMULATORS = ("sim", "whole", "whole_rules_16", "whole_upgrades", "whole_plan")
+SIMULATORS = ("sim", "whole", "whole_rules_16", "whole_upgrades")
 GENERATORS = ("$(filter generated_%,$(FAST_TESTS))",)  # Scripts in tests/generated/ run these with more seeds.
 BRIEF = ("SEEDS_DIVISOR=10", "EXPLORE_STATES=30000")
 # "./quickstart test" shows with these scenarios that an address moves on real interfaces, by real SSH.

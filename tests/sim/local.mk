@@ -100,12 +100,7 @@ whole_rules_16_SOURCES = $(whole_SOURCES) orchestrator/core/rules/rules.c
 whole_rules_16_CPPFLAGS = $(libwhole_a_CPPFLAGS) -DCORE_RULES_MAX=16
 whole_rules_16_LDADD = $(whole_LDADD)
 
-check_PROGRAMS += whole_plan
-whole_plan_SOURCES = $(whole_rules_16_SOURCES)
-whole_plan_CPPFLAGS = $(libwhole_a_CPPFLAGS) -DCORE_RULES_MAX=RULES_PLANNER
-whole_plan_LDADD = $(whole_LDADD)
-
-VIRTUAL_TESTS += tests/sim/whole-rules-16.sh tests/sim/whole-plan.sh
+VIRTUAL_TESTS += tests/sim/whole-rules-16.sh
 VIRTUAL_TESTS += tests/sim/whole-1.sh tests/sim/whole-2.sh tests/sim/whole-3.sh tests/sim/whole-5.sh
 
 # SEEDS=n of each scenario, with one, two, three and five controllers; pairs have only two. FIRST=s

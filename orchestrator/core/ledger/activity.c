@@ -21,7 +21,7 @@ bool activity_is_handover(const struct service *s)
 bool activity_is_command(const struct member *m)
 {
     return m->step == STEP_RESTARTING || m->step == STEP_STOPPING || m->step == STEP_REJOINING ||
-           m->step == STEP_DETACHING;
+           m->step == STEP_DETACHING || m->step == STEP_HALTING;
 }
 
 bool activity_has_commands(const struct core *core, const struct service *s)

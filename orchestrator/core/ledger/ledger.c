@@ -1,6 +1,9 @@
 #include "orchestrator/core/ledger/ledger.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/addresses/cutover.h"
+#include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/state/stale.h"
 
 static const struct {
     enum goal_progress progress;
@@ -26,7 +29,7 @@ static const enum command_kind steps[] = {
     [STEP_IDLE] = COMMAND_NONE,          [STEP_CLEARING] = COMMAND_CLEAR,
     [STEP_RESTARTING] = COMMAND_RESTART, [STEP_CONFIRMING] = COMMAND_CONFIRM,
     [STEP_STOPPING] = COMMAND_STOP,      [STEP_REJOINING] = COMMAND_REJOIN,
-    [STEP_DETACHING] = COMMAND_DETACH,
+    [STEP_DETACHING] = COMMAND_DETACH,   [STEP_HALTING] = COMMAND_HALT,
 };
 
 /* ---------------------------------------------------------------- goals */
@@ -62,6 +65,11 @@ bool ledger_is_given_up(const struct core *core, const struct service *s)
 bool ledger_awaits_hook(const struct core *core, const struct service *s)
 {
     return s->awaits_after && s->deadline_ms == core_service_more(core, s)->after_ms;
+}
+
+bool ledger_is_suspended(const struct core *core, int32_t service)
+{
+    return cutover_is_open(core, core_service(core, service)) || data_hold_applies(core, service);
 }
 
 void ledger_forget_place(struct service *s)
@@ -172,6 +180,55 @@ struct ledger_instance ledger_instance(const struct core *core, int32_t member)
         .state = state_of(core, member),
         .needs_stop = ledger_needs_stop(core, member),
         .command = of_move.member == member ? of_move : ledger_member_command(core, member)};
+}
+
+/* A definition whose stop has failed, or that has never worked, is being corrected. */
+static bool keeps_definition(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct member_more *more = core_member_more(core, m);
+    if (s->is_observed || more->failed_stops > 0 || more->instance.failed_halts > 0)
+        return false;
+    if (s->is_clone)
+        return m->has_worked && !more->instance.is_halted &&
+               !node_is_off(core_node_of(core, member));
+    return s->run == RUN_ACTIVE && (s->active == member || more->unconfirmed_stop_ms != 0) &&
+           state_of(core, member) != LEDGER_INACTIVE;
+}
+
+bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t former_index)
+{
+    const struct service *s = core_service(core, service);
+    bool has_any = false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (!keeps_definition(core, i)) {
+            ledger_forget_definition(core, i);
+        } else if (!ledger_is_outdated(core, i)) {
+            core_change_member(core, core_member(core, i))->instance.former_index = former_index;
+            has_any = true;
+        }
+    }
+    stale_service(core, service);
+    return has_any;
+}
+
+void ledger_note_boot(struct core *core, int32_t member)
+{
+    struct member *m = core_member(core, member);
+    if (core->rules < RULES_PLANNER)
+        return;
+    m->has_worked = false;
+    core_node(core, m->node)->is_fallen_stale = core->is_many_stale = true;
+    if (m->has_more && !ledger_is_busy(m))
+        core_change_member(core, m)->instance = (struct member_instance){0};
+    stale_service(core, m->service);
+}
+
+void ledger_forget_definition(struct core *core, int32_t member)
+{
+    if (ledger_is_outdated(core, member))
+        core_change_member(core, core_member(core, member))->instance.former_index = 0;
 }
 
 /* ---------------------------------------------------------------- copies of the state */

@@ -52,12 +52,6 @@ static inline bool ledger_has_failed_stop(const struct service *s)
     return s->is_stop_failed;
 }
 
-/* Has a person said that it no longer runs at the origin of the open move? */
-static inline bool ledger_is_declared_stopped(const struct service *s)
-{
-    return s->is_stop_failed && s->cause == RULE_OPERATOR;
-}
-
 /* It has a goal and no instance, and waits for other services. */
 static inline bool ledger_is_waiting(const struct service *s)
 {
@@ -77,6 +71,9 @@ static inline void ledger_forget_failed_stop(struct service *s)
 
 /* Is the service active on this member, or does an unfinished move begin or end there? */
 bool ledger_involves(const struct service *s, int32_t member);
+
+/* Is it in a cut-over, or held for its data? Then it takes no steps. */
+bool ledger_is_suspended(const struct core *core, int32_t service);
 
 /* The service has not run anywhere under Ephor, and is placed like a new one. */
 void ledger_forget_place(struct service *s);
@@ -99,6 +96,7 @@ enum command_kind {
     COMMAND_CONFIRM, /* Its checks have to show that a start or restart has helped. */
     COMMAND_REJOIN,
     COMMAND_DETACH,
+    COMMAND_HALT, /* It stops an instance of a clone. */
 };
 
 struct ledger_command {
@@ -142,6 +140,34 @@ struct ledger_instance {
 };
 
 struct ledger_instance ledger_instance(const struct core *core, int32_t member);
+
+static inline const struct member_instance *ledger_instance_of(const struct core *core,
+                                                               int32_t member)
+{
+    return &core_member_more(core, core_member(core, member))->instance;
+}
+
+/* May this member be the promoted one? */
+static inline bool ledger_has_role(const struct service *s, int32_t member)
+{
+    return s->can_promote && s->active == member && ledger_progress(s) != GOAL_BETWEEN;
+}
+
+/* Returns whether a stop on this member has to use an earlier definition of its service. */
+static inline bool ledger_is_outdated(const struct core *core, int32_t member)
+{
+    return ledger_instance_of(core, member)->former_index != 0;
+}
+
+/* The active policy has replaced the definition that a service had in the policy of this index.
+ * Marks the instances that may have been started with that, and returns whether there are any. */
+bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t former_index);
+
+/* Its node has booted, so nothing runs there that Ephor has started. */
+void ledger_note_boot(struct core *core, int32_t member);
+
+/* Nothing runs on this member any more, or its definition is the active one again. */
+void ledger_forget_definition(struct core *core, int32_t member);
 
 /* Is that the case? This is faster than ledger_instance. */
 bool ledger_needs_stop(const struct core *core, int32_t member);

@@ -95,7 +95,8 @@ static bool works_there(const struct core *core, const struct service *s)
     const struct member *m = core_member(core, s->from);
     bool is_planned = ledger_goal(s).urgency != MOVE_FAILURE;
     return node_is_reached(core_node(core, m->node)) && (s->target == NONE || is_planned) &&
-           s->cause != RULE_DENIED && s->cause != RULE_ORDERED && s->cause != RULE_RESTART_FIRST &&
+           s->cause != RULE_STOPPED && s->cause != RULE_DENIED && s->cause != RULE_ORDERED &&
+           s->cause != RULE_RESTART_FIRST &&
            (s->run == RUN_ACTIVE || m->verdict == STATE_OK || m->verdict == STATE_WARNING);
 }
 

@@ -3,18 +3,20 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/address_record.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/move_compare.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/recovery/steady.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/sites.h"
@@ -57,14 +59,13 @@ static bool needs_hook(const struct service *s)
            (s->target != s->from || s->cause != RULE_ORDERED);
 }
 
-/* For a request, is_stop_failed means that a person has declared the service stopped. */
 static void set_goal(struct core *core, struct service *s, const struct decision *d,
                      struct effects *effects)
 {
     int32_t service = number_of(core, s);
     bool is_requested = d->rule == RULE_OPERATOR;
-    s->is_stop_failed = is_requested && (s->is_stop_failed ||
-                                         (s->active != NONE && decide_is_stuck(core, service)));
+    s->is_stop_failed = false;
+    s->rule = (uint8_t)d->rule;
     if (!is_requested)
         move_compare_prepare(core, service, NULL);
     move_compare_reset(core, service);
@@ -93,11 +94,17 @@ static void set_goal(struct core *core, struct service *s, const struct decision
     set_target(core, s, d->target);
 }
 
+static void forget_declaration(struct core *core, int32_t member)
+{
+    if (member != NONE && ledger_instance_of(core, member)->is_declared)
+        core_change_member(core, core_member(core, member))->instance.is_declared = false;
+}
+
 /* No instance is active, so what was compared has to be read again. */
 static void note_stopped(struct core *core, struct service *s)
 {
     move_compare_reset(core, number_of(core, s));
-    s->is_stop_failed = false;
+    forget_declaration(core, s->from);
     if (s->target == NONE)
         move_set_active(core, s, NONE);
     move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
@@ -114,6 +121,7 @@ static void return_to_origin(struct core *core, struct service *s)
 {
     move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
     set_target(core, s, NONE);
+    forget_declaration(core, s->from);
 }
 
 static void redirect(struct core *core, struct service *s, const struct decision *d,
@@ -167,6 +175,7 @@ static void give_up(struct core *core, struct service *s, bool may_run, const ch
     journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s), "%s did not take over: %s",
                 core_node_of(core, s->target)->name, why);
     avoid_target(core, s);
+    stop_request_note_failure(core, s);
     if (!may_run) {
         drop_goal(core, s);
         return;
@@ -209,9 +218,10 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
 {
     if (why[0] != '\0')
         journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
-                    "may still run on %s (%s); the move continues, because the policy sets fencing "
-                    "= \"none\"",
-                    core_node_of(core, s->from)->name, why);
+                    "may still run on %s (%s); the move continues, because %s",
+                    core_node_of(core, s->from)->name, why,
+                    s->fencing == FENCING_NONE ? "the policy sets fencing = \"none\""
+                                               : "it was declared stopped");
     unconfirmed_stop_note(core, s->from);
     note_stopped(core, s);
 }
@@ -246,13 +256,21 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
 }
 
 /* Failed stops that have held up another service stay counted, or that would try again at once. */
-void move_note_calm(struct core *core, int32_t service)
+static bool forgets_failures(const struct service *s)
 {
-    struct service *s = core_service(core, service);
-    if (s->is_stop_failed && s->is_tied)
-        stale_tied(core);
+    return s->cause != RULE_ORDERED && s->cause != RULE_TOGETHER;
+}
+
+bool move_remembers_failure(const struct core *core, const struct service *s)
+{
+    const struct member_more *more = core_member_more(core, core_member(core, s->active));
+    return s->is_stop_failed || (forgets_failures(s) && more->failed_stops > 0);
+}
+
+static void note_calm(struct core *core, struct service *s)
+{
     s->is_stop_failed = false;
-    if (s->cause != RULE_ORDERED && s->cause != RULE_TOGETHER)
+    if (forgets_failures(s))
         unconfirmed_stop_forget_failures(core, core_member(core, s->active));
 }
 
@@ -306,6 +324,8 @@ static void start(struct core *core, struct service *s, struct effects *effects)
     move_set_active(core, s, s->target);
     unconfirmed_stop_forget(core, s->target);
     probe_note_start(core, s->target);
+    if (s->run == RUN_ACTIVE)
+        ledger_forget_definition(core, s->target);
     replication_note_promotion(core, number_of(core, s));
     if (!service_has_start(s)) {
         move_set_phase(core, s, PHASE_ACQUIRING, vip_acquire_ms(core, s));
@@ -338,6 +358,7 @@ static void change_goal(struct core *core, const struct plan_step *step, struct 
     if (step->action == ACTION_SET_GOAL) {
         set_goal(core, s, d, effects);
     } else if (step->action == ACTION_ADOPT) {
+        s->rule = (uint8_t)d->rule;
         move_adopt(core, step->service, d, effects);
     } else if (step->action == ACTION_REDIRECT) {
         redirect(core, s, d, effects);
@@ -350,11 +371,26 @@ static void change_goal(struct core *core, const struct plan_step *step, struct 
     }
 }
 
+static void note_wait(struct core *core, struct service *s, const struct decision *d,
+                      struct effects *effects)
+{
+    struct decision noted = *d;
+    noted.wake_ms = NEVER_MS;
+    if (ledger_is_moving(s))
+        s->rule = (uint8_t)d->rule;
+    else if (s->is_spread)
+        address_note_decision(s, &noted, effects);
+    else
+        steady_note_decision(core, s, &noted, effects);
+}
+
 void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
 {
     struct service *s = core_service(core, step->service);
     const struct decision *d = &step->decision;
-    switch (step->action) {
+    if (ledger_is_waiting(s)) /* It no longer waits for its turn. */
+        s->rule = RULE_ORDERED;
+    switch ((int)step->action) {
     case ACTION_SET_GOAL:
     case ACTION_ADOPT:
     case ACTION_REDIRECT:
@@ -411,14 +447,13 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
     case ACTION_SETTLE:
         move_set_phase(core, s, PHASE_STEADY, NEVER_MS);
         break;
-    case ACTION_NONE:
-    case ACTION_DOUBT:
-    case ACTION_WANT_RESTART:
-    case ACTION_RESTART:
-    case ACTION_CONFIRM_RESTART:
-    case ACTION_END_RESTART:
-    case ACTION_END_CURED:
-    case ACTION_COUNT:
+    case ACTION_CALM:
+        note_calm(core, s);
+        break;
+    case ACTION_NOTE:
+        note_wait(core, s, d, effects);
+        break;
+    default:
         NEVER("a step that is not one of a move");
     }
 }
@@ -483,6 +518,8 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
     } else if (s->phase == PHASE_STOPPING && is_done) {
         unconfirmed_stop_forget(core, s->from);
         probe_note_stop(core, s->from, f);
+        if (s->run == RUN_ACTIVE)
+            ledger_forget_definition(core, s->from);
         note_stopped(core, s);
     } else if (s->phase == PHASE_STOPPING) {
         note_failed_stop(core, s);

@@ -1,5 +1,5 @@
 /* What the ledger records of a move under the planner: its goal, its commands, and their outcomes.
- * Only steps.c calls the functions that take a step. The others record facts, and decide nothing.
+ * Only steps.c and requests of operators take a step. The other functions record facts.
  */
 #ifndef CORE_LEDGER_MOVE_RECORD_H
 #define CORE_LEDGER_MOVE_RECORD_H
@@ -19,8 +19,8 @@ void move_note_failure(struct core *core, int32_t service, const char *why,
 /* Records the end of an isolation or a comparison, or a foreign address. Returns whether it has. */
 bool move_review(struct core *core, int32_t service, struct effects *effects);
 
-/* The service works, and has no reason to leave. */
-void move_note_calm(struct core *core, int32_t service);
+/* Would ACTION_CALM change anything for this service, which has an active member? */
+bool move_remembers_failure(const struct core *core, const struct service *s);
 
 /* Can this address be granted to the target of the open move now? */
 bool move_may_grant(const struct core *core, const struct vip *vip);

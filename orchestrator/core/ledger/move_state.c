@@ -53,6 +53,7 @@ void move_report_decision(const struct core *core, const struct service *s, cons
                     replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
                         ? "promote it again"
                     : cause == RULE_ORDERED    ? "stop it for a while"
+                    : cause == RULE_REDEFINED  ? "restart it"
                     : cause == RULE_ROLE_LEASE ? "activate it again"
                                                : "start it again, because no other member is fit",
                     why, cause, rule_name(cause));

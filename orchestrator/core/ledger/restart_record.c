@@ -10,6 +10,7 @@
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -19,6 +20,9 @@
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
+
+/* Each try to stop an instance of a clone interrupts the services that require it. */
+enum { HALT_AGAIN_MS = 60000 };
 
 void restart_set_step(struct core *core, struct member *m, enum step step, int64_t limit_ms)
 {
@@ -90,13 +94,16 @@ bool restart_needs_new_result(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     bool has_waited = m->rule == RULE_ALIKE || m->rule == RULE_MANY_AT_ONCE ||
-                      (m->rule == RULE_RESTART_FIRST && core->at_ms >= m->wake_ms);
+                      (m->rule == RULE_RESTART_FIRST &&
+                       (core->at_ms >= m->wake_ms || core->rules >= RULES_PLANNER));
     return has_waited && shared_cause_may_lack_backend(core, member);
 }
 
 /* The step whose command this is. */
-static enum step step_of(enum order_kind kind)
+static enum step step_of(const struct service *s, enum order_kind kind)
 {
+    if (s->run == RUN_EVERYWHERE && (kind == ORDER_STOP || kind == ORDER_START))
+        return kind == ORDER_STOP ? STEP_HALTING : STEP_RESTARTING;
     return kind == ORDER_RESTART                        ? STEP_RESTARTING
            : kind == ORDER_REJOIN                       ? STEP_REJOINING
            : kind == ORDER_DETACH                       ? STEP_DETACHING
@@ -110,8 +117,42 @@ static void report_outcome(const struct core *core, int32_t member, const struct
     enum order_result result = f->outcome.result;
     char name[ID_SIZE];
     journal_add(effects, result == RESULT_DONE ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_OUTCOME,
-                journal_member(core, member, name), "restart: %s%s%s", result_name(result),
-                f->outcome.text[0] ? ": " : "", f->outcome.text);
+                journal_member(core, member, name), "%s: %s%s%s", order_kind_name(f->outcome.kind),
+                result_name(result), f->outcome.text[0] ? ": " : "", f->outcome.text);
+}
+
+static void end_halt(struct core *core, int32_t member, bool is_done)
+{
+    struct member *m = core_member(core, member);
+    struct member_instance *instance = &core_change_member(core, m)->instance;
+    int64_t fall_ms = common_cause_fall_ms(core, member);
+    restart_set_step(core, m, STEP_IDLE, 0);
+    m->rule = RULE_ORDERED;
+    if (is_done) {
+        *instance = (struct member_instance){.is_halted = true};
+        m->has_worked = false;
+        common_cause_changed(core, member, fall_ms);
+        return;
+    }
+    int64_t delay_ms = (int64_t)HALT_AGAIN_MS << instance->failed_halts;
+    instance->halt_again_ms =
+        core->at_ms + (delay_ms < STOP_AGAIN_MAX_MS ? delay_ms : STOP_AGAIN_MAX_MS);
+    if (instance->failed_halts < FAILED_STOPS_MAX)
+        instance->failed_halts++;
+}
+
+static bool review_halt(struct core *core, int32_t member, struct effects *effects)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    char name[ID_SIZE];
+    if (core->at_ms < m->wake_ms && !node_is_unreachable(node))
+        return false;
+    journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
+                "stop: %s",
+                node_is_unreachable(node) ? "its node is unreachable" : "no answer in time");
+    end_halt(core, member, false);
+    return true;
 }
 
 bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
@@ -120,11 +161,14 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
     const struct service *s = core_service(core, service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        if (m->step == STEP_IDLE || m->step != step_of(f->outcome.kind) ||
+        if (m->step == STEP_IDLE || m->step != step_of(s, f->outcome.kind) ||
             core_member_more(core, m)->order != f->outcome.order ||
             strcmp(core_node(core, m->node)->name, f->outcome.node) != 0)
             continue;
-        if (m->step == STEP_STOPPING) {
+        if (m->step == STEP_HALTING) {
+            report_outcome(core, i, f, effects);
+            end_halt(core, i, f->outcome.result == RESULT_DONE);
+        } else if (m->step == STEP_STOPPING) {
             unconfirmed_stop_outcome(core, i, f, effects);
             probe_note_stop(core, i, f);
         } else if (m->step == STEP_DETACHING) {
@@ -175,6 +219,8 @@ bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct 
     struct member *m = core_member(core, member);
     if (m->step == STEP_STOPPING)
         return unconfirmed_stop_advance(core, member, effects);
+    if (m->step == STEP_HALTING)
+        return review_halt(core, member, effects);
     if (m->step == STEP_DETACHING)
         return detach_advance(core, member, effects);
     if (m->step == STEP_REJOINING)
@@ -206,11 +252,21 @@ static void begin_confirm(struct core *core, struct member *m, bool has_succeede
         core_change_member(core, m)->is_restart_doubtful = true;
 }
 
+static void forget_halt(struct core *core, struct member *m)
+{
+    if (core_member_more(core, m)->instance.is_halted)
+        core_change_member(core, m)->instance.is_halted = false;
+}
+
 static void want_restart(struct core *core, const struct decision *d, struct effects *effects)
 {
     struct member *m = core_member(core, d->target);
     const struct service *s = core_service(core, m->service);
-    if (d->rule != RULE_OPERATOR)
+    char name[ID_SIZE];
+    if (restart_is_halt(d->rule))
+        journal_add(effects, SEVERITY_INFO, EVENT_DECISION, journal_member(core, d->target, name),
+                    "stop it: %s (rule %d, %s)", d->text, d->rule, rule_name(d->rule));
+    else if (d->rule != RULE_OPERATOR)
         restart_note_decision(core, d->target, effects);
     for (int32_t i = NONE; s->is_observed && s->active == d->target &&
                            (i = dependency_next_user(core, m->service, i)) != NONE;)
@@ -222,30 +278,67 @@ static void want_restart(struct core *core, const struct decision *d, struct eff
     m->wake_ms = NEVER_MS;
 }
 
-void restart_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+static void end_restart(struct core *core, const struct plan_step *step, struct effects *effects)
 {
     const struct decision *d = &step->decision;
     struct member *m = core_member(core, d->target);
     char name[ID_SIZE];
-    if (step->action == ACTION_DOUBT) {
+    if (m->step == STEP_CLEARING && m->rule == RULE_RESTART_FIRST) /* It has not taken place. */
+        budget_refund(&core_change_member(core, m)->restarts);
+    restart_set_step(core, m, STEP_IDLE, 0);
+    if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
+        journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),
+                    "works again after its start");
+    else if (step->action == ACTION_END_CURED)
+        restart_note_cure(core, d->target, effects);
+    else if (d->text[0] != '\0')
+        journal_add(effects, SEVERITY_WARNING, EVENT_MEMBER, journal_member(core, d->target, name),
+                    "%s", d->text);
+    m->rule = RULE_NONE;
+}
+
+/* An agent's commands share their timeouts with its restart. */
+static void open_clone_command(struct core *core, const struct plan_step *step,
+                               struct effects *effects)
+{
+    struct member *m = core_member(core, step->decision.target);
+    const struct service *s = core_service(core, m->service);
+    bool is_halt = step->action == ACTION_HALT;
+    int64_t timeout_ms =
+        is_halt ? service_settings(s)->stop_timeout_ms : service_settings(s)->start_timeout_ms;
+    if (service_settings(s)->restart_timeout_ms > timeout_ms)
+        timeout_ms = service_settings(s)->restart_timeout_ms;
+    core_change_member(core, m)->order = is_halt ? core_member_more(core, m)->order : core->index;
+    m->rule = RULE_ORDERED;
+    restart_set_step(core, m, is_halt ? STEP_HALTING : STEP_RESTARTING,
+                     timeout_ms + ORDER_SLACK_MS);
+    journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
+                is_halt ? "stop" : "start", core_node(core, m->node)->name);
+}
+
+void restart_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    const struct decision *d = &step->decision;
+    struct member *m = core_member(core, d->target);
+    if (step->action == ACTION_NOTE_MEMBER) {
+        report_hold(core, d->target, d, effects);
+        m->rule = (uint8_t)d->rule;
+    } else if (step->action == ACTION_DOUBT) {
         evidence_expire(core, d->target);
-        m->rule = RULE_STALE;
+        m->rule = RULE_NONE;
     } else if (step->action == ACTION_WANT_RESTART) {
         want_restart(core, d, effects);
     } else if (step->action == ACTION_RESTART) {
+        forget_halt(core, m);
         probe_note_start(core, d->target);
         restart_begin_command(core, m);
+    } else if (step->action == ACTION_HALT || step->action == ACTION_LAUNCH) {
+        open_clone_command(core, step, effects);
     } else if (step->action == ACTION_CONFIRM_RESTART) {
+        forget_halt(core, m);
         begin_confirm(core, m, m->step == STEP_CLEARING);
     } else {
-        if (m->step == STEP_CLEARING && m->rule != RULE_OPERATOR) /* It has not taken place. */
-            budget_refund(&core_change_member(core, m)->restarts);
-        restart_set_step(core, m, STEP_IDLE, 0);
-        if (step->action == ACTION_END_CURED)
-            restart_note_cure(core, d->target, effects);
-        else if (d->text[0] != '\0')
-            journal_add(effects, SEVERITY_WARNING, EVENT_MEMBER,
-                        journal_member(core, d->target, name), "%s", d->text);
+        end_restart(core, step, effects);
     }
 }
 
@@ -257,8 +350,10 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
     enum order_result result = f->outcome.result;
     bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
                          core_service(core, m->service)->has_users;
+    forget_halt(core, m);
     if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
         restart_set_step(core, m, STEP_IDLE, 0);
+        m->rule = RULE_NONE;
         return;
     }
     begin_confirm(core, m, result == RESULT_DONE);

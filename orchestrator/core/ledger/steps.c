@@ -1,5 +1,7 @@
 #include "orchestrator/core/ledger/steps.h"
 
+#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/address_record.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
@@ -7,6 +9,7 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/target_node.h"
 
 #define AT(progress) (1U << GOAL_##progress)
 
@@ -56,7 +59,8 @@ static bool is_harmless(const struct core *core, const struct plan_step *step)
     const struct service *s = core_service(core, step->service);
     return s->from != NONE &&
            (node_is_off(core_node_of(core, s->from)) || s->fencing == FENCING_NONE ||
-            core_service_more(core, s)->is_isolated || ledger_is_declared_stopped(s));
+            core_service_more(core, s)->is_isolated ||
+            ledger_instance_of(core, s->from)->is_declared);
 }
 
 static bool has_left_others(const struct core *core, const struct plan_step *step)
@@ -95,12 +99,62 @@ static bool is_restarted(const struct core *core, const struct plan_step *step)
     return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || kind == COMMAND_CONFIRM;
 }
 
+static bool may_want_restart(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return is_idle(core, step) &&
+           (restart_is_halt(step->decision.rule) ? s->is_clone && !s->is_observed
+                                                 : s->can_restart && !ledger_is_moving(s));
+}
+
+static bool may_halt(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return names_member(core, step) && s->is_clone && !s->is_observed &&
+           ledger_running(core_member(core, step->decision.target)) == COMMAND_CLEAR &&
+           !ledger_has_role(s, step->decision.target);
+}
+
+static bool may_launch(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return is_idle(core, step) && s->is_clone && !s->is_observed &&
+           ledger_instance_of(core, step->decision.target)->is_halted;
+}
+
+static bool has_active(const struct core *core, const struct plan_step *step)
+{
+    return core_service(core, step->service)->active != NONE;
+}
+
+static bool names_address(const struct core *core, const struct plan_step *step)
+{
+    return step->vip >= 0 && step->vip < core_vip_count(core) &&
+           core_vip(core, step->vip)->service == step->service &&
+           core_vip(core, step->vip)->role_grace_ms == 0 &&
+           !core_service(core, step->service)->is_observed;
+}
+
+static bool may_take_address(const struct core *core, const struct plan_step *step)
+{
+    return names_address(core, step) && core_vip(core, step->vip)->holder != NONE;
+}
+
+static bool may_give_address(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return names_address(core, step) && names_member(core, step) &&
+           (s->is_spread || s->active == step->decision.target) &&
+           core_vip(core, step->vip)->phase == VIP_FREE &&
+           vip_address_is_free(core, core_vip(core, step->vip));
+}
+
 static bool may_restart(const struct core *core, const struct plan_step *step)
 {
     const struct service *s = core_service(core, step->service);
     int32_t member = step->decision.target;
     return names_member(core, step) && ledger_running(core_member(core, member)) == COMMAND_CLEAR &&
-           !s->is_observed && (s->run != RUN_ACTIVE || s->active == member) &&
+           s->can_restart && !s->is_observed && (s->run != RUN_ACTIVE || s->active == member) &&
            !(instances_restart_activates(core, member) && has_rival(core, member));
 }
 
@@ -130,26 +184,68 @@ static const struct {
     [ACTION_CONFIRM] = {AT(STARTED), NULL},
     [ACTION_FINISH] = {AT(STARTED) | AT(SERVING), NULL},
     [ACTION_SETTLE] = {AT(BETWEEN) | AT(SERVING), may_settle},
+    [ACTION_CALM] = {AT(SETTLED), has_active},
+    [ACTION_NOTE] = {~0U, NULL},
+    [ACTION_TAKE_ADDRESS] = {AT(SERVING) | AT(SETTLED), may_take_address},
+    [ACTION_GIVE_ADDRESS] = {AT(SERVING) | AT(SETTLED), may_give_address},
+    [ACTION_NOTE_MEMBER] = {~0U, is_idle},
     [ACTION_DOUBT] = {~0U, is_idle},
-    [ACTION_WANT_RESTART] = {AT(SETTLED), is_idle},
+    [ACTION_WANT_RESTART] = {~0U, may_want_restart},
     [ACTION_RESTART] = {AT(SETTLED), may_restart},
     [ACTION_CONFIRM_RESTART] = {~0U, is_restarted},
     [ACTION_END_RESTART] = {~0U, is_restarted},
     [ACTION_END_CURED] = {~0U, is_restarted},
+    [ACTION_HALT] = {~0U, may_halt},
+    [ACTION_LAUNCH] = {~0U, may_launch},
 };
+
+static bool is_whole(const struct core *core, const struct plan_step *step)
+{
+    const struct decision *d = &step->decision;
+    return step->action < ACTION_COUNT && d->rule < RULE_COUNT && step->service >= 0 &&
+           step->service < core_service_count(core) && d->ask >= 0 &&
+           d->ask <= core_node_count(core);
+}
 
 bool ledger_accept(struct core *core, const struct plan_step *step, struct effects *effects)
 {
-    if (step->action >= ACTION_COUNT || step->service < 0 ||
-        step->service >= core_service_count(core))
+    if (!is_whole(core, step) || ledger_is_suspended(core, step->service))
         return false;
     unsigned progress = 1U << ledger_progress(core_service(core, step->service));
     if ((actions[step->action].progresses & progress) == 0 ||
         (actions[step->action].guard != NULL && !actions[step->action].guard(core, step)))
         return false;
-    if (step->action >= ACTION_DOUBT)
+    answered_ask(core, &step->decision);
+    if (step->action >= ACTION_NOTE_MEMBER)
         restart_take_step(core, step, effects);
+    else if (step->action >= ACTION_TAKE_ADDRESS)
+        address_take_step(core, step, effects);
     else
         move_take_step(core, step, effects);
     return true;
+}
+
+/* ---------------------------------------------------------------- steps from the log */
+
+static uint32_t mix(uint32_t digest, int32_t value)
+{
+    return (digest ^ (uint32_t)value) * 16777619U; /* FNV-1a */
+}
+
+uint32_t step_digest(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    const int32_t members[] = {s->active, s->from, s->target, step->decision.target};
+    uint32_t digest = mix(mix(2166136261U, s->phase), s->is_stop_failed);
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        digest = mix(digest, members[i]);
+        if (!is_member(s, members[i]))
+            continue;
+        const struct member *m = core_member(core, members[i]);
+        digest = mix(mix(digest, m->step), m->verdict);
+        digest = mix(digest, (int32_t)node_standing(core_node(core, m->node)));
+    }
+    if (step->action == ACTION_TAKE_ADDRESS && names_address(core, step))
+        digest = mix(digest, core_vip(core, step->vip)->holder);
+    return digest;
 }

@@ -152,6 +152,8 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
     }
     end_stop(m);
     unconfirmed_stop_forget(core, member);
+    if (core_service(core, m->service)->run == RUN_ACTIVE)
+        ledger_forget_definition(core, member);
     journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME, service_name(core_service(core, m->service)),
                 "%s on %s: %s", order_kind_name(f->outcome.kind), f->outcome.node,
                 result_name(f->outcome.result));

@@ -60,27 +60,50 @@ static bool advance_service(struct core *core, int32_t service, struct effects *
     return false;
 }
 
-static bool holds_request(const struct core *core, int32_t target, struct decision *d)
+static bool holds_request(const struct core *core, const struct fact *f, int32_t target,
+                          struct decision *d)
 {
-    return planned_move_waits(core, core_member(core, target)->service, target, RULE_OPERATOR, NULL,
+    return f->request.verb == VERB_FAILOVER &&
+           planned_move_waits(core, core_member(core, target)->service, target, RULE_OPERATOR, NULL,
                               d);
-}
-
-static bool holds_restart(const struct core *core, int32_t member, struct decision *d)
-{
-    (void)core, (void)member, (void)d;
-    return false;
 }
 
 const struct life_cycle past_life_cycle = {
     .advance_member = restart_advance,
     .advance_service = advance_service,
-    .decide = decide_service,
     .take_outcome = move_outcome,
     .end_restart = restart_ended,
     .give_up = move_give_up,
     .holds_request = holds_request,
-    .holds_restart = holds_restart,
     .begin_move = move_begin,
     .begin_restart = restart_begin_steps,
 };
+
+void past_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                 struct decision *d)
+{
+    decide_service(core, service, trace, d);
+}
+
+/* An open command keeps its order id, so that no node repeats it. Waits lose their deadlines, and a
+ * stop for the restart of another service becomes one for the order of services. */
+void past_hand_over(struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        struct service *s = core_service(core, i);
+        if (s->phase == PHASE_CLEARING)
+            s->deadline_ms = NEVER_MS;
+        if (s->cause == RULE_RESTART_FIRST)
+            s->cause = RULE_ORDERED;
+        if (s->phase != PHASE_STEADY && s->is_stop_failed && s->cause == RULE_OPERATOR)
+            core_change_member(core, core_member(core, s->from))->instance.is_declared = true;
+        s->is_stop_failed &= s->phase == PHASE_STEADY;
+    }
+    for (int32_t i = 0; i < core_member_count(core); i++) {
+        struct member *m = core_member(core, i);
+        m->has_worked = core_service(core, m->service)->is_clone;
+        if (m->step == STEP_CLEARING)
+            m->wake_ms = NEVER_MS;
+    }
+    core_mark_all_stale(core);
+}

@@ -139,6 +139,7 @@ bool restart_advance(struct core *core, int32_t member, struct effects *effects)
     case STEP_STOPPING:
     case STEP_DETACHING:
     case STEP_REJOINING:
+    case STEP_HALTING:
         return false;
     }
     NEVER("a step that is none");

@@ -54,6 +54,8 @@ static bool is_clearing(const struct core *core, const struct service *s)
 
 int32_t restart_order_find_waiting(const struct core *core, int32_t service)
 {
+    if (core->rules >= RULES_PLANNER)
+        return NONE;
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
         if (is_clearing(core, core_service(core, i)) && can_restart_along(core, service, i))
             return i;

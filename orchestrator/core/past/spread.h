@@ -9,4 +9,11 @@
 #include "orchestrator/core/past/past.h"
 #include "orchestrator/core/rules/rule_trace.h"
 
+/* What is done about it now, for people: it never acts. */
+void spread_decide(const struct core *core, int32_t service, struct rule_trace *trace,
+                   struct decision *decision);
+
+/* Make one transition, if the state allows one. True if there was one. */
+bool spread_advance(struct core *core, int32_t service, struct effects *effects);
+
 #endif

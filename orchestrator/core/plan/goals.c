@@ -1,5 +1,5 @@
 /* A service gets a new goal if it has a reason that no hold stops, or if it has to make way. */
-#include "orchestrator/core/plan/plan.h"
+#include "orchestrator/core/plan/next_step.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
@@ -10,12 +10,13 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
 
-/* A follower that moves, or that an operator has paused, gives its group no reason. */
+/* A follower that moves, or that an operator has paused or stopped, gives its group no reason. */
 static unsigned subject_of(const struct look *l)
 {
     if (l->is_own)
         return l->s->active == NONE ? OF_UNPLACED : l->head == l->s ? OF_HEAD : OF_FOLLOWER;
-    if (l->head->active == NONE || ledger_is_moving(l->s) || pause_of(l->core, l->service) != NULL)
+    if (l->head->active == NONE || ledger_is_moving(l->s) ||
+        pause_of(l->core, l->service) != NULL || l->s->is_stopped)
         return 0;
     return l->s->active != NONE && l->s->active == order_place_of_group(l->core, l->service)
                ? OF_NEAR_GROUP
@@ -77,7 +78,7 @@ static enum action follow_reasons(const struct core *core, int32_t service,
         reason++;
     if (d->rule != RULE_NONE)
         return d->acts ? ACTION_ADOPT : ACTION_NONE;
-    if (l.wish.target == NONE) {
+    if (l.wish.target == NONE && !l.is_stop) {
         /* In an outage, what forbids any action is the better explanation. */
         l.wish.holds &= cause_urgency(l.wish.rule) == MOVE_FAILURE
                             ? HOLD_FAILED_STOP | HOLD_PAUSE | HOLD_MANY
@@ -99,7 +100,7 @@ static enum action make_way(const struct core *core, int32_t service, struct goi
     int32_t place = order_place_of_group(core, service);
     struct wish wish = {
         core,  service, s->active, RULE_ORDERED, HOLD_FAILED_STOP | HOLD_OLD_NODE | HOLD_USERS,
-        trace, d};
+        trace, d,       NULL};
     char why[LINE_SIZE];
     if (going.is_gone) {
         wish.target = NONE;
@@ -130,14 +131,15 @@ enum action plan_goal(const struct core *core, int32_t service, struct rule_trac
     const struct service *s = core_service(core, service);
     if (s->active == NONE)
         return follow_reasons(core, service, trace, d);
-    if (ledger_is_busy(core_member(core, s->active))) {
+    if (ledger_is_busy(core_member(core, s->active)) && !order_is_halting(core, s->active)) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, s->active)->name,
                     ledger_member_help(core_member(core, s->active)));
         return ACTION_NONE;
     }
     struct going going = order_find_going(core, service);
     struct decision own = *d;
-    if (going.service == NONE || (!going.is_gone && (!service_has_stop(s) || s->is_observed)) ||
+    if (going.service == NONE || s->is_stopped ||
+        (!going.is_gone && (!service_has_stop(s) || s->is_observed)) ||
         (!going.is_gone && follow_reasons(core, service, NULL, &own) == ACTION_SET_GOAL &&
          own.target != s->active))
         return follow_reasons(core, service, trace, d);

@@ -1,16 +1,21 @@
 #include "orchestrator/core/plan/holds.h"
 
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/shares.h"
+#include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/target_node.h"
 
@@ -21,7 +26,7 @@ static const struct service *service_of(const struct wish *w)
 
 static int32_t old_node(const struct wish *w)
 {
-    return core_member(w->core, service_of(w)->active)->node;
+    return w->vip != NULL ? w->vip->holder : core_member(w->core, service_of(w)->active)->node;
 }
 
 /* A new step beneath the service asks for a new stop, and a lost node can be ended otherwise. */
@@ -30,6 +35,7 @@ static bool has_failed_stop(struct wish *w)
     const struct service *s = service_of(w);
     const struct node *node = core_node(w->core, old_node(w));
     if (!ledger_has_failed_stop(s) || node_is_off(node) ||
+        ledger_instance_of(w->core, s->active)->is_declared ||
         order_find_going(w->core, w->service).index >= ledger_move_command(s).id)
         return false;
     if (node_is_unreachable(node) &&
@@ -39,9 +45,14 @@ static bool has_failed_stop(struct wish *w)
         return false;
     if (node_is_reached(node))
         rule_wake(w->d, order_retry_ms(w->core, s));
-    rule_decide(w->d, w->trace, RULE_STOP_FAILED,
-                "it may still run on %s: stop it there, then 'ephorctl failover %s --to NODE'",
-                node->name, service_name(s));
+    if (s->is_stopped)
+        rule_decide(w->d, w->trace, RULE_STOP_FAILED,
+                    "it may still run on %s: repair its stop command, then repeat 'ephorctl stop'",
+                    node->name);
+    else
+        rule_decide(w->d, w->trace, RULE_STOP_FAILED,
+                    "it may still run on %s: stop it there, then 'ephorctl failover %s --to NODE'",
+                    node->name, service_name(s));
     return true;
 }
 
@@ -74,7 +85,8 @@ static bool lacks_base(struct wish *w)
 
 static bool cannot_leave(struct wish *w)
 {
-    return !decide_can_leave(w->core, w->service, w->trace, w->d);
+    return !ledger_instance_of(w->core, service_of(w)->active)->is_declared &&
+           !decide_can_leave(w->core, w->service, w->trace, w->d);
 }
 
 /* Returns when the latest member of a group has failed, or 0. */
@@ -101,11 +113,11 @@ struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int
     return (struct stop_terms){
         .index = going.service == NONE ? UINT64_MAX : going.index,
         .backs_off = rule != RULE_OPERATOR && (!is_for_others || going.service == NONE),
-        .may_fence_lost = is_urgent || rule == RULE_ORDERED ||
+        .may_fence_lost = is_urgent || rule == RULE_ORDERED || rule == RULE_STOPPED ||
                           cause_urgency(rule) == MOVE_FAILURE || outage_ms != 0,
         .may_fence_any = is_urgent,
         .outage_ms = is_urgent ? outage_ms : 0,
-        .with_group = !is_urgent && !is_for_others &&
+        .with_group = !is_urgent && !is_for_others && rule != RULE_STOPPED &&
                       target != core_service(core, service)->active && rule != RULE_TOGETHER};
 }
 
@@ -176,40 +188,104 @@ static bool has_rival(struct wish *w)
     return instances_find_rival(w->core, w->target, w->trace, w->d) != RIVAL_NONE;
 }
 
+/* ---------------------------------------------------------------- of one address */
+
+static bool needs_member(struct wish *w)
+{
+    uint32_t needed = dependency_count_needed(w->core, service_of(w));
+    const struct node *node = core_node(w->core, old_node(w));
+    if (shutdown_has_begun(node) ||
+        shares_count_left(w->core, service_of(w), old_node(w)) >= needed)
+        return false;
+    rule_decide(w->d, w->trace, RULE_DRAIN, "fewer than %u members would be left without %s",
+                needed, node->name);
+    return true;
+}
+
+static bool may_still_answer(struct wish *w)
+{
+    return vip_is_strict(w->core, w->vip) && node_is_unreachable(core_node(w->core, old_node(w))) &&
+           !fence_frees(w->core, old_node(w), service_of(w), C_("it may still", "answer"), w->trace,
+                        w->d);
+}
+
+static bool would_lose_route(struct wish *w)
+{
+    return planned_move_vip_waits(w->core, w->vip, w->rule, w->trace, w->d) ||
+           (w->rule != RULE_REBALANCE &&
+            planned_move_lacks_route(w->core, w->service, old_node(w),
+                                     core_member(w->core, w->target)->node, w->rule, w->trace,
+                                     w->d));
+}
+
+/* Addresses that leave within seconds of each other are one move of the budget. */
+static bool has_no_address_moves(struct wish *w)
+{
+    const struct service_settings *settings = service_settings(service_of(w));
+    int64_t due_ms = budget_next_ms(&core_service_more(w->core, service_of(w))->moves,
+                                    w->core->at_ms, settings->moves_window_ms, settings->moves_max);
+    if (due_ms <= w->core->at_ms || shares_is_one_incident(w->core, service_of(w)))
+        return false;
+    rule_wake(w->d, due_ms);
+    rule_decide(w->d, w->trace, RULE_MOVE_BUDGET, "all %u moves of the period are used",
+                settings->moves_max);
+    return true;
+}
+
+static bool has_just_moved(struct wish *w)
+{
+    int64_t due_ms = w->vip->moved_ms + service_settings(service_of(w))->hold_down_ms;
+    char wait[32];
+    if (w->vip->moved_ms == 0 || due_ms <= w->core->at_ms)
+        return false;
+    rule_wake(w->d, due_ms);
+    rule_decide(w->d, w->trace, RULE_HOLD_DOWN,
+                "%s was moved a moment ago; the next move is possible in %s", w->vip->address,
+                rule_time_left(w->core, w->trace, due_ms, wait));
+    return true;
+}
+
+/* ---------------------------------------------------------------- the table */
+
 enum { WITH_ORIGIN = 1, WITH_TARGET = 2, WITH_BOTH = 3, WITH_CHANGE = 7 };
 
-/* A hold applies only to a goal that has these ends. WITH_CHANGE also needs them to differ. */
+/* A hold applies only to a goal that has these ends. WITH_CHANGE also needs them to differ. The
+ * last columns test it for a service, and for one address of an active/active service. */
 static const struct {
     enum hold hold;
     unsigned ends;
-    bool (*applies)(struct wish *w);
+    bool (*of_service)(struct wish *w), (*of_address)(struct wish *w);
 } holds[] = {
-    {HOLD_FAILED_STOP, WITH_ORIGIN, has_failed_stop},
-    {HOLD_PAUSE, 0, is_paused},
-    {HOLD_MANY, 0, is_one_of_many},
-    {HOLD_BASE, WITH_BOTH, lacks_base},
-    {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave},
-    {HOLD_USERS, 0, has_stuck_user},
-    {HOLD_ANSWER, WITH_CHANGE, lacks_answer},
-    {HOLD_MOVES, 0, has_no_moves},
-    {HOLD_HOLD_DOWN, 0, is_held_down},
-    {HOLD_COMMANDS, WITH_TARGET, awaits_commands},
-    {HOLD_HANDOVERS, WITH_BOTH, awaits_handovers},
-    {HOLD_NODE_BUDGET, WITH_CHANGE, has_left_many_nodes},
-    {HOLD_DATA, WITH_TARGET, would_lose_data},
-    {HOLD_SITE, WITH_TARGET, keeps_site},
-    {HOLD_ROUTE, WITH_TARGET, would_lose_clients},
-    {HOLD_RIVAL, WITH_TARGET, has_rival},
+    {HOLD_FAILED_STOP, WITH_ORIGIN, has_failed_stop, NULL},
+    {HOLD_PAUSE, 0, is_paused, is_paused},
+    {HOLD_MANY, 0, is_one_of_many, is_one_of_many},
+    {HOLD_BASE, WITH_BOTH, lacks_base, NULL},
+    {HOLD_MINIMUM, WITH_BOTH, NULL, needs_member},
+    {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave, may_still_answer},
+    {HOLD_USERS, 0, has_stuck_user, NULL},
+    {HOLD_ANSWER, WITH_CHANGE, lacks_answer, lacks_answer},
+    {HOLD_MOVES, 0, has_no_moves, has_no_address_moves},
+    {HOLD_HOLD_DOWN, 0, is_held_down, has_just_moved},
+    {HOLD_COMMANDS, WITH_TARGET, awaits_commands, NULL},
+    {HOLD_HANDOVERS, WITH_BOTH, awaits_handovers, NULL},
+    {HOLD_NODE_BUDGET, WITH_CHANGE, has_left_many_nodes, has_left_many_nodes},
+    {HOLD_DATA, WITH_TARGET, would_lose_data, NULL},
+    {HOLD_SITE, WITH_TARGET, keeps_site, NULL},
+    {HOLD_ROUTE, WITH_TARGET, would_lose_clients, would_lose_route},
+    {HOLD_RIVAL, WITH_TARGET, has_rival, NULL},
 };
 
 bool holds_apply(struct wish *w)
 {
-    int32_t origin = service_of(w)->active;
-    unsigned ends = (origin != NONE ? WITH_ORIGIN : 0) | (w->target != NONE ? WITH_TARGET : 0);
-    if (ends == WITH_BOTH && origin != w->target)
+    bool has_origin = w->vip != NULL ? w->vip->holder != NONE : service_of(w)->active != NONE;
+    unsigned ends = (has_origin ? WITH_ORIGIN : 0) | (w->target != NONE ? WITH_TARGET : 0);
+    if (ends == WITH_BOTH && service_of(w)->active != w->target)
         ends = WITH_CHANGE;
-    for (size_t i = 0; i < sizeof(holds) / sizeof(holds[0]); i++)
-        if ((w->holds & holds[i].hold) != 0 && (holds[i].ends & ~ends) == 0 && holds[i].applies(w))
+    for (size_t i = 0; i < sizeof(holds) / sizeof(holds[0]); i++) {
+        bool (*applies)(struct wish *) = w->vip != NULL ? holds[i].of_address : holds[i].of_service;
+        if ((w->holds & holds[i].hold) != 0 && (holds[i].ends & ~ends) == 0 && applies != NULL &&
+            applies(w))
             return true;
+    }
     return false;
 }

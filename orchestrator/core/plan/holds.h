@@ -22,6 +22,7 @@ enum hold {
     HOLD_SITE = 1 << 13,        /* rules 35 and 36 */
     HOLD_ROUTE = 1 << 14,       /* rules 53 and 54: Clients could not follow. */
     HOLD_RIVAL = 1 << 15,       /* rule 48 */
+    HOLD_MINIMUM = 1 << 16, /* rule 6: Too few members of an active/active service would be left. */
 
     HOLDS_OF_ALL = HOLD_FAILED_STOP | HOLD_USERS | HOLD_DATA | HOLD_SITE | HOLD_ROUTE | HOLD_RIVAL,
     HOLDS_IN_PLACE = HOLDS_OF_ALL | HOLD_PAUSE | HOLD_BASE | HOLD_COMMANDS,
@@ -39,6 +40,7 @@ struct wish { /* for a new goal */
     unsigned holds;
     struct rule_trace *trace;
     struct decision *d;
+    const struct vip *vip; /* The goal is that of this address alone; NULL: of the service. */
 };
 
 /* Settles the decision by the first hold that applies. */

@@ -2,7 +2,7 @@
  * step is wanted, it takes that or waits for it, and the later rows are not asked. Nothing
  * remembers which row came last: if the old node returns or a requirement fails, an earlier row
  * applies again. */
-#include "orchestrator/core/plan/plan.h"
+#include "orchestrator/core/plan/next_step.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
@@ -11,7 +11,7 @@
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
-#include "orchestrator/core/plan/holds.h"
+#include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/isolation.h"
@@ -92,6 +92,10 @@ static bool follow_group(struct move *m)
 /* A goal is no permission, and the node may have changed since it was chosen. */
 static bool check_target(struct move *m)
 {
+    if (m->goal.member != NONE && m->s->is_stopped) {
+        reasons_explain_stop(m->core, m->service, NULL, m->d);
+        return abandon(m);
+    }
     if (m->goal.member == NONE ||
         (m->goal.member == m->goal.origin && m->goal.progress == GOAL_SET))
         return false;
@@ -151,7 +155,7 @@ static bool await_users(struct move *m)
 static enum action choose_force(const struct move *m)
 {
     int32_t node = core_member(m->core, m->goal.origin)->node;
-    if (m->s->fencing == FENCING_NONE)
+    if (m->s->fencing == FENCING_NONE || ledger_instance_of(m->core, m->goal.origin)->is_declared)
         return ACTION_ASSUME_STOP;
     if (node_is_reached(core_node(m->core, node)) &&
         (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m)))
@@ -168,7 +172,7 @@ static bool leave_lost_node(struct move *m)
         return false;
     const struct node *node = core_node_of(m->core, m->goal.origin);
     if (node_is_off(node) || core_service_more(m->core, m->s)->is_isolated ||
-        ledger_is_declared_stopped(m->s))
+        (ledger_instance_of(m->core, m->goal.origin)->is_declared && node_is_unreachable(node)))
         return take(m, ACTION_ASSUME_STOP, "");
     /* Without force, there is time for the actor to try: a new leader may reach it in a moment. */
     if (!node_is_unreachable(node) || m->command.kind == COMMAND_ISOLATE ||
@@ -264,6 +268,19 @@ static bool await_base(struct move *m)
         return wait_for_others(m);
     }
     return ledger_is_waiting(m->s) && !command_limit_has_room(m->core, node, NULL, m->d);
+}
+
+/* A promotion needs an instance that runs, with the active definition if that is possible. */
+static bool await_instance(struct move *m)
+{
+    const struct member *target = core_member(m->core, m->goal.member);
+    if (!m->s->is_clone || !m->s->can_promote)
+        return false;
+    if (!ledger_is_busy(target) && !ledger_instance_of(m->core, m->goal.member)->is_halted)
+        return false;
+    rule_decide(m->d, NULL, RULE_WAITING, "waiting for its start on %s",
+                core_node(m->core, target->node)->name);
+    return ledger_is_busy(target) || target->rule == RULE_BUSY ? wait_for_others(m) : abandon(m);
 }
 
 static bool compare(struct move *m)
@@ -370,6 +387,7 @@ static const struct {
     {AT(BETWEEN), release},
     {AT(BETWEEN), await_rivals},
     {AT(BETWEEN), await_base},
+    {AT(BETWEEN), await_instance},
     {AT(BETWEEN), compare},
     {AT(BETWEEN), clear_for_start},
     {AT(BETWEEN), arm},

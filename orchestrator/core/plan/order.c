@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/recovery/fence.h"
@@ -26,11 +27,59 @@ int32_t order_place_of_group(const struct core *core, int32_t service)
     return head == NONE ? NONE : dependency_member_on(core, service, core_member(core, head)->node);
 }
 
+/* ---------------------------------------------------------------- clones */
+
+bool order_is_halting(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return ledger_instance_of(core, member)->is_halted || ledger_running(m) == COMMAND_HALT ||
+           (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule));
+}
+
+static bool is_local(const struct core *core, int32_t user, int32_t base)
+{
+    const struct service *s = core_service(core, base);
+    return core_service(core, user)->is_clone && s->run == RUN_EVERYWHERE && !s->can_promote &&
+           s->vips == NONE;
+}
+
+/* Returns the member of `base` that the instance of `user` on this node needs, or NONE. */
+static int32_t find_local(const struct core *core, int32_t user, int32_t base, int32_t node)
+{
+    return is_local(core, user, base) ? dependency_member_on(core, base, node) : NONE;
+}
+
+/* An instance that cannot be reached is not fenced for this, because a clone has no exclusive data.
+ */
+static bool is_running(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    struct decision unused;
+    return (!ledger_instance_of(core, member)->is_halted || ledger_is_busy(m)) &&
+           !node_is_unreachable(core_node(core, m->node)) && pause_of(core, m->service) == NULL &&
+           !decide_is_held(core, m->node, m->service, NULL, &unused);
+}
+
+/* Returns the next running instance of a clone that needs this member of `base`. With NONE, it is
+ * one that needs that service as a whole. */
+static int32_t next_instance(const struct core *core, int32_t user, int32_t base, int32_t member,
+                             int32_t i)
+{
+    const struct service *s = core_service(core, user);
+    for (i = i == NONE ? s->member_first : i + 1;
+         s->is_clone && !s->is_observed && i < s->member_first + s->member_count; i++)
+        if (find_local(core, user, base, core_member(core, i)->node) == member &&
+            is_running(core, i))
+            return i;
+    return NONE;
+}
+
 /* ---------------------------------------------------------------- restarts */
 
-static bool is_interrupted(const struct member *m)
+static bool is_interrupted(const struct core *core, int32_t member)
 {
-    return ledger_running(m) == COMMAND_CLEAR || ledger_running(m) == COMMAND_RESTART;
+    enum command_kind kind = ledger_running(core_member(core, member));
+    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || order_is_halting(core, member);
 }
 
 /* Does a spread service have enough members that work, without this one? */
@@ -39,8 +88,7 @@ static bool has_enough(const struct core *core, const struct service *s, int32_t
     uint32_t count = dependency_count_working(core, s);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++)
         count -= core_member(core, i)->verdict <= STATE_WARNING &&
-                 (i == except || is_interrupted(core_member(core, i)) ||
-                  node_is_off(core_node_of(core, i)));
+                 (i == except || is_interrupted(core, i) || node_is_off(core_node_of(core, i)));
     return count >= dependency_count_needed(core, s);
 }
 
@@ -53,7 +101,7 @@ bool order_is_needed(const struct core *core, int32_t member)
 static int32_t find_restarted(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (is_interrupted(core_member(core, i)) && order_is_needed(core, i))
+        if (is_interrupted(core, i) && order_is_needed(core, i))
             return i;
     return NONE;
 }
@@ -81,20 +129,30 @@ static bool is_gone(const struct core *core, const struct service *s)
 
 struct going order_find_going(const struct core *core, int32_t service)
 {
+    int32_t active = core_service(core, service)->active;
+    return order_find_going_on(core, service,
+                               active == NONE ? NONE : core_member(core, active)->node);
+}
+
+struct going order_find_going_on(const struct core *core, int32_t service, int32_t node)
+{
     struct going going = {.service = NONE};
     struct tie_walk walk;
     tie_walk_begin(&walk, core, service, WALK_DOWN);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
         const struct service *s = core_service(core, i);
         struct ledger_goal goal = ledger_goal(s);
-        int32_t restarted = find_restarted(core, s);
-        if (restarted == NONE && !is_leaving(core, s) && !is_gone(core, s))
+        int32_t local = find_local(core, service, i, node);
+        int32_t restarted = local != NONE ? local : find_restarted(core, s);
+        if (local != NONE ? !is_interrupted(core, local)
+                          : restarted == NONE && !is_leaving(core, s) && !is_gone(core, s))
             continue;
+        bool is_nowhere = local == NONE && is_gone(core, s);
         uint64_t index = restarted == NONE ? ledger_move_command(s).id
                                            : ledger_member_command(core, restarted).id;
-        if (going.service == NONE || (going.is_gone && !is_gone(core, s))) {
+        if (going.service == NONE || (going.is_gone && !is_nowhere)) {
             going.service = i;
-            going.is_gone = is_gone(core, s);
+            going.is_gone = is_nowhere;
         }
         going.is_urgent |=
             ledger_is_moving(s) && is_urgent_cause(goal.rule, goal.origin, goal.member);
@@ -159,6 +217,8 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
     const struct node *node = core_node(core, m->node);
     bool is_in_doubt =
         m->verdict == STATE_UNKNOWN || ledger_has_failed_stop(core_service(core, m->service));
+    if (more->instance.is_halted && !ledger_is_busy(m))
+        return m->rule == RULE_ORDERED || m->rule == RULE_BUSY ? SUPPLY_COMING : SUPPLY_LACKING;
     if (ledger_is_busy(m) && (ledger_running(m) != COMMAND_CONFIRM || more->is_restart_doubtful ||
                               m->verdict == STATE_CRITICAL))
         return SUPPLY_COMING;
@@ -177,6 +237,8 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
 static enum supply judge_supply(const struct core *core, int32_t service, struct decision *d)
 {
     const struct service *s = core_service(core, service);
+    if (s->is_stopped)
+        return SUPPLY_LACKING;
     if (s->is_spread)
         return has_enough(core, s, NONE)   ? SUPPLY_THERE
                : activity_is_open(core, s) ? SUPPLY_COMING
@@ -187,6 +249,14 @@ static enum supply judge_supply(const struct core *core, int32_t service, struct
     return s->active == NONE ? SUPPLY_LACKING : judge_member(core, s->active, d);
 }
 
+/* No start of Ephor vouches for such an instance, so only its checks can. */
+static enum supply judge_local(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    return m->verdict == STATE_UNKNOWN && !m->is_known ? SUPPLY_COMING
+                                                       : judge_member(core, member, d);
+}
+
 /* Within a group, a required service is of no use on another node. */
 struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
                                   struct decision *d)
@@ -195,8 +265,12 @@ struct missing order_find_missing(const struct core *core, int32_t service, int3
     struct tie_walk walk;
     tie_walk_begin(&walk, core, service, WALK_DOWN);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
-        enum supply supply = judge_supply(core, i, d);
-        if (supply == SUPPLY_THERE && node != NONE &&
+        int32_t local = find_local(core, service, i, node);
+        if (node == NONE && is_local(core, service, i))
+            continue;
+        enum supply supply = local != NONE ? judge_local(core, local, d) : judge_supply(core, i, d);
+        if (supply == SUPPLY_THERE && node != NONE && local == NONE &&
+            !core_service(core, service)->is_clone &&
             dependency_head(core, i) == dependency_head(core, service) &&
             !dependency_is_on(core, i, node))
             supply = SUPPLY_LACKING;
@@ -274,9 +348,53 @@ int32_t order_find_active_user(const struct core *core, int32_t service)
     struct tie_walk walk;
     int32_t i;
     tie_walk_begin(&walk, core, service, WALK_UP);
-    while ((i = tie_walk_next(&walk)) != NONE && !may_be_active(core, i))
+    while ((i = tie_walk_next(&walk)) != NONE && !may_be_active(core, i) &&
+           next_instance(core, i, service, NONE, NONE) == NONE)
         continue;
     return i;
+}
+
+int32_t order_find_user_of(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    int32_t i = order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;
+    struct tie_walk walk;
+    if (i != NONE)
+        return i;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    while ((i = tie_walk_next(&walk)) != NONE &&
+           next_instance(core, i, service, member, NONE) == NONE)
+        continue;
+    return i;
+}
+
+static bool has_stuck_instance(const struct core *core, int32_t user, int32_t base, int32_t member,
+                               struct rule_trace *trace, struct decision *d)
+{
+    char wait[32];
+    for (int32_t i = NONE; (i = next_instance(core, user, base, member, i)) != NONE;) {
+        int64_t again_ms = ledger_instance_of(core, i)->halt_again_ms;
+        if (again_ms <= core->at_ms)
+            continue;
+        rule_wake(d, again_ms);
+        rule_decide(
+            d, trace, RULE_STOP_FAILED, "the last stop of %s failed; the next try to move is in %s",
+            service_name(core_service(core, user)), rule_time_left(core, trace, again_ms, wait));
+        return true;
+    }
+    return false;
+}
+
+bool order_is_blocked_on(const struct core *core, int32_t member, struct rule_trace *trace,
+                         struct decision *d)
+{
+    int32_t service = core_member(core, member)->service;
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+        if (has_stuck_instance(core, i, service, member, trace, d))
+            return true;
+    return false;
 }
 
 int64_t order_retry_ms(const struct core *core, const struct service *s)
@@ -297,7 +415,7 @@ static bool is_stuck(const struct core *core, int32_t service, struct stop_terms
     struct decision unused = {.wake_ms = NEVER_MS};
     char wait[32];
     if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service) ||
-        s->fencing == FENCING_NONE)
+        s->fencing == FENCING_NONE || ledger_instance_of(core, s->active)->is_declared)
         return false;
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);
@@ -325,6 +443,19 @@ static bool is_stuck(const struct core *core, int32_t service, struct stop_terms
     return true;
 }
 
+/* A clone that only follows this service keeps its instances. */
+static bool is_clone_above(const struct core *core, int32_t user, int32_t service)
+{
+    struct tie_walk walk;
+    int32_t i;
+    if (!core_service(core, user)->is_clone)
+        return false;
+    tie_walk_begin(&walk, core, user, WALK_DOWN);
+    while ((i = tie_walk_next(&walk)) != NONE && i != service)
+        continue;
+    return i != NONE;
+}
+
 bool order_is_blocked(const struct core *core, int32_t service, struct stop_terms terms,
                       struct rule_trace *trace, struct decision *d)
 {
@@ -334,7 +465,9 @@ bool order_is_blocked(const struct core *core, int32_t service, struct stop_term
          terms.with_group && (i = dependency_next_follower(core, service, i)) != NONE;)
         tie_walk_add(&walk, i);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
-        if (is_stuck(core, i, terms, trace, d))
+        if (is_stuck(core, i, terms, trace, d) ||
+            (is_clone_above(core, i, service) &&
+             has_stuck_instance(core, i, service, NONE, trace, d)))
             return true;
     return false;
 }

@@ -17,6 +17,14 @@
 /* Returns the member on whose node the group of this service is or will be, or NONE. */
 int32_t order_place_of_group(const struct core *core, int32_t service);
 
+/* ---- clones
+ *
+ * The instances of a clone are stopped and started one by one. If it requires a service that runs
+ * everywhere and has neither addresses nor roles, each instance needs only that on its own node. */
+
+/* Is this instance of a clone stopped, or about to be? */
+bool order_is_halting(const struct core *core, int32_t member);
+
 /* ---- what lies beneath a service */
 
 struct going {
@@ -27,6 +35,7 @@ struct going {
 };
 
 struct going order_find_going(const struct core *core, int32_t service);
+struct going order_find_going_on(const struct core *core, int32_t service, int32_t node);
 
 struct missing {
     int32_t service; /* It does not work; NONE: All do. */
@@ -49,6 +58,11 @@ bool order_is_needed(const struct core *core, int32_t member);
 
 /* Returns a dependant that may be active, or NONE. */
 int32_t order_find_active_user(const struct core *core, int32_t service);
+
+/* These return a dependant that needs this member and may be active, and whether it cannot stop. */
+int32_t order_find_user_of(const struct core *core, int32_t member);
+bool order_is_blocked_on(const struct core *core, int32_t member, struct rule_trace *trace,
+                         struct decision *d);
 
 struct stop_terms {
     uint64_t index;      /* A stop that has failed after this entry is not tried again. */

@@ -4,7 +4,8 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/plan/plan.h"
+#include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/plan/next_step.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
@@ -22,6 +23,9 @@
 #include "orchestrator/core/rules/way_back.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
+
+/* A restart of sshd, or a login that fails once, takes less than this. */
+enum { SILENT_MS = 15000 };
 
 static bool want(struct look *l, int32_t target, const char *why)
 {
@@ -87,7 +91,48 @@ static bool fail_over(struct look *l, const char *why)
     return true;
 }
 
+/* ---------------------------------------------------------------- stops on request */
+
+void reasons_explain_stop(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *asked = core_service(core, stop_request_find(core, service));
+    const struct stop_request *stop = &core_service_more(core, asked)->stop;
+    rule_decide(d, trace, RULE_STOPPED, "%s was stopped by %s%s%s", service_name(asked),
+                stop->author, stop->reason[0] != '\0' ? ": " : "", stop->reason);
+}
+
+static bool is_stopped(struct look *l)
+{
+    struct decision reason = *l->d;
+    if (!l->s->is_stopped)
+        return false;
+    if (l->s->active == NONE) {
+        reasons_explain_stop(l->core, l->service, l->trace, l->d);
+        return true;
+    }
+    reasons_explain_stop(l->core, l->service, NULL, &reason);
+    l->is_stop = true;
+    return decide_is_held(l->core, active_of(l)->node, l->service, l->trace, l->d) ||
+           want(l, NONE, reason.text);
+}
+
 /* ---------------------------------------------------------------- without an active member */
+
+bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
+                             struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->is_clone; i++) {
+        const struct member *m = core_member(core, i);
+        if (!ledger_is_busy(m) || m->rule != RULE_ORDERED)
+            continue;
+        rule_decide(d, trace, RULE_WAITING, "waiting for its start on %s",
+                    core_node(core, m->node)->name);
+        return true;
+    }
+    return false;
+}
 
 static bool awaits_order(struct look *l)
 {
@@ -126,6 +171,12 @@ static bool has_no_place(struct look *l)
         return true;
     }
     rule_pass(l->trace, RULE_WAITING, "all members have been checked");
+    int32_t last = ledger_was_moved_by(l->s, RULE_STOPPED) ? ledger_goal(l->s).origin : NONE;
+    if (last != NONE && core_is_fit(l->core, last, NULL) && fit_is_ready(l->core, last))
+        return want(l, last, _("it was stopped there"));
+    if ((best == NONE || (last != NONE && ledger_is_busy(core_member(l->core, last)))) &&
+        reasons_await_instances(l->core, l->service, l->trace, l->d))
+        return true;
     return want(l, best, _("the best fit member"));
 }
 
@@ -276,12 +327,61 @@ static bool has_expired(struct look *l)
     return want(l, find_other(l), why);
 }
 
+static bool has_sign_of_life(const struct core *core, int32_t check)
+{
+    for (int32_t i = check; i != NONE; i = core_check(core, i)->next) {
+        const struct check *c = core_check(core, i);
+        if (!c->runs_on_node && !c->asks_fence && c->is_known && check_vote(c) <= STATE_WARNING)
+            return true;
+    }
+    return false;
+}
+
+/* Rule 19 for a service whose checks need SSH, and that has no lease to tell. Its node counts as
+ * down if no controller reaches it and nothing else there answers any check. */
+static bool is_silent(struct look *l)
+{
+    const struct node *node = node_of(l);
+    int64_t due_ms = node->reach_since_ms + SILENT_MS;
+    if (!node_is_unreachable(node) || active_of(l)->verdict != STATE_UNKNOWN ||
+        l->s->run != RUN_ACTIVE || node->keeping == KEEPING_YES ||
+        has_sign_of_life(l->core, node->checks))
+        return false;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        if (node->reach_by[i] == REACH_UP)
+            return false;
+    for (int32_t i = node->members; i != NONE; i = core_member(l->core, i)->next_on_node)
+        if (has_sign_of_life(l->core, core_member(l->core, i)->checks))
+            return false;
+    if (l->core->at_ms < due_ms)
+        rule_wake(l->d, due_ms);
+    return l->core->at_ms >= due_ms && find_other(l) != NONE &&
+           !decide_is_stuck(l->core, l->service);
+}
+
 static bool is_lost(struct look *l)
 {
     bool has_lease = l->s->vips != NONE || role_lease_of(l->core, l->s) != NULL;
-    return address_loss_is_certain(l->core, l->service, l->trace, l->d) &&
+    return (address_loss_is_certain(l->core, l->service, l->trace, l->d) ||
+            (!has_lease && is_silent(l))) &&
            fail_over(l, has_lease ? _("its addresses expired with their leases")
                                   : _("its node is down"));
+}
+
+static bool is_redefined(struct look *l)
+{
+    return ledger_is_outdated(l->core, l->s->active) && service_has_stop(l->s) &&
+           node_is_reached(node_of(l)) &&
+           (!l->s->is_clone || plan_may_renew(l->core, l->s->active, l->d)) &&
+           want(l, l->s->active, _("its definition has changed"));
+}
+
+/* The instance of a clone stops for something on its own node. */
+static bool is_halted(struct look *l)
+{
+    return !l->s->can_promote && order_is_halting(l->core, l->s->active) &&
+           (l->s->vips != NONE || l->s->has_followers) && find_other(l) != NONE &&
+           want(l, find_other(l), _("its instance is stopped there"));
 }
 
 static bool is_drained(struct look *l)
@@ -456,6 +556,8 @@ static bool stays(struct look *l)
 /* ---------------------------------------------------------------- the table */
 
 const struct reason plan_reasons[] = {
+    {RULE_STOPPED, OF_UNPLACED | OF_PLACED,
+     HOLD_FAILED_STOP | HOLD_PAUSE | HOLD_OLD_NODE | HOLD_USERS, is_stopped},
     {RULE_ORDERED, OF_UNPLACED, 0, awaits_order},
     {RULE_IN_PLACE, OF_UNPLACED | OF_PLACED, 0, is_in_place},
     {RULE_TOGETHER, OF_UNPLACED | OF_FOLLOWER, HOLDS_OF_ALL | HOLD_BASE | HOLD_OLD_NODE,
@@ -466,6 +568,8 @@ const struct reason plan_reasons[] = {
     {RULE_ROLE_LEASE, OF_PLACED, HOLDS_IN_PLACE, has_expired},
     {RULE_OUT_OF_REACH, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_LOSS, is_lost},
     {RULE_DRAIN, OF_HEAD, HOLDS_OF_PLAN, is_drained},
+    {RULE_DEPENDENCY, OF_HEAD, HOLDS_OF_ALL, is_halted},
+    {RULE_REDEFINED, OF_PLACED, HOLDS_IN_PLACE, is_redefined},
     {RULE_MOVE, OF_PLACED, HOLDS_OF_FAILURE, is_read_only},
     {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, has_lost_role},
     {RULE_MOVE, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_FAILURE, has_failed},

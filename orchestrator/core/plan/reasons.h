@@ -15,6 +15,7 @@ struct look { /* at one service, for the goal of itself or its head */
     struct wish wish;
     struct rule_trace *trace;
     struct decision *d;
+    bool is_stop; /* The wish is for no member at all. */
     char why[LINE_SIZE];
 };
 
@@ -35,5 +36,11 @@ struct reason {
 
 /* One row applies to each service. */
 extern const struct reason plan_reasons[];
+
+/* These settle the decision: by rule 55, and if instances of a clone are still being started. */
+void reasons_explain_stop(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d);
+bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
+                             struct decision *d);
 
 #endif

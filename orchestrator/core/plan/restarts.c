@@ -1,7 +1,7 @@
 /* A restart is a stop and a start in one command, so it has the preconditions of both. It is wanted
  * first, which makes the dependants stop, and it ends when the checks agree or its grace is over.
  */
-#include "orchestrator/core/plan/plan.h"
+#include "orchestrator/core/plan/next_step.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
@@ -15,6 +15,8 @@ static struct missing find_missing(const struct core *core, int32_t member, stru
 {
     const struct member *m = core_member(core, member);
     int32_t active = core_service(core, m->service)->active;
+    if (core_service(core, m->service)->is_clone)
+        return order_find_missing(core, m->service, m->node, d);
     if (active != member && active != NONE)
         return (struct missing){.service = NONE};
     return order_find_missing(core, m->service, NONE, d);
@@ -27,16 +29,31 @@ static bool is_blocked(const struct core *core, int32_t member, struct stop_term
     const struct member *m = core_member(core, member);
     terms.may_fence_lost = m->verdict == STATE_CRITICAL;
     terms.outage_ms = m->verdict == STATE_CRITICAL ? m->since_ms : 0;
-    return order_is_needed(core, member) && !core_service(core, m->service)->is_observed &&
-           order_is_blocked(core, m->service, terms, trace, d);
+    return !core_service(core, m->service)->is_observed &&
+           ((order_is_needed(core, member) &&
+             order_is_blocked(core, m->service, terms, trace, d)) ||
+            order_is_blocked_on(core, member, trace, d));
 }
 
 bool plan_holds_restart(const struct core *core, int32_t member, bool is_requested,
                         struct rule_trace *trace, struct decision *d)
 {
     struct missing missing = find_missing(core, member, d);
+    /* A restart with the new definition would leave the old instance running. */
+    if (ledger_is_outdated(core, member)) {
+        rule_decide(d, trace, RULE_REDEFINED, "it has to be stopped with its earlier definition");
+        return true;
+    }
+    /* What an instance of a clone lacks, those on other nodes may have. */
     if (missing.service != NONE)
-        order_explain_missing(core, missing.service, RULE_DEPENDENCY, trace, d);
+        order_explain_missing(
+            core, missing.service,
+            core_service(core, core_member(core, member)->service)->is_clone &&
+                    order_find_missing(core, core_member(core, member)->service, NONE, d).service ==
+                        NONE
+                ? RULE_ORDERED
+                : RULE_DEPENDENCY,
+            trace, d);
     return missing.service != NONE ||
            is_blocked(core, member,
                       (struct stop_terms){.index = UINT64_MAX, .backs_off = !is_requested}, trace,
@@ -69,7 +86,10 @@ static enum action begin_command(const struct core *core, int32_t member, struct
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     struct stop_terms terms = {.index = ledger_member_command(core, member).id};
-    if (!s->can_restart || ledger_is_moving(s) || (s->run == RUN_ACTIVE && s->active != member))
+    if (s->is_stopped)
+        return end(d, "");
+    if (!s->can_restart || ledger_is_outdated(core, member) || ledger_is_moving(s) ||
+        (s->run == RUN_ACTIVE && s->active != member))
         return end(d, "restart abandoned: the policy has changed");
     if (m->verdict <= STATE_WARNING && core_member_more(core, m)->tries > 0)
         return end(d, "restart abandoned: it works again");
@@ -82,23 +102,25 @@ static enum action begin_command(const struct core *core, int32_t member, struct
         return end(d, "restart abandoned: it may be active on another member");
     if (s->is_observed) /* rule 28 */
         return ACTION_CONFIRM_RESTART;
-    return order_is_needed(core, member) && order_find_active_user(core, m->service) != NONE
-               ? ACTION_NONE
-               : ACTION_RESTART;
+    return order_find_user_of(core, member) != NONE ? ACTION_NONE : ACTION_RESTART;
 }
 
 static enum action confirm(const struct core *core, int32_t member, bool is_late,
                            struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    if (m->verdict <= STATE_WARNING && (is_late || !restart_has_old_verdict(core, m)))
+    if (m->verdict <= STATE_WARNING &&
+        (is_late || !restart_has_old_verdict(core, m) ||
+         (m->rule == RULE_ORDERED && !core_member_more(core, m)->is_restart_doubtful)))
         return ACTION_END_CURED;
     if (is_late)
         return end(d, "the restart did not help");
     if (node_is_unreachable(core_node(core, m->node)))
         return end(d, "its node is no longer reachable");
-    bool is_stopped_anyway = core_service(core, m->service)->active == member &&
-                             order_find_going(core, m->service).service != NONE;
+    const struct service *s = core_service(core, m->service);
+    bool is_stopped_anyway =
+        s->is_stopped || ((s->active == member || s->is_clone) &&
+                          order_find_going_on(core, m->service, m->node).service != NONE);
     return is_stopped_anyway ? end(d, "") : ACTION_NONE;
 }
 
@@ -106,8 +128,16 @@ static enum action choose(const struct core *core, int32_t member, struct decisi
 {
     struct ledger_command command = ledger_member_command(core, member);
     bool is_late = core->at_ms >= command.deadline_ms;
+    enum action action = ACTION_NONE;
+    if (plan_clone(core, member, d, &action))
+        return action;
+    if (command.kind == COMMAND_NONE &&
+        core_service(core, core_member(core, member)->service)->is_stopped)
+        return ACTION_NONE;
     if (command.kind == COMMAND_NONE) {
+        int64_t wake_ms = d->wake_ms;
         plan_decide_restart(core, member, NULL, d);
+        rule_wake(d, wake_ms);
         return !d->acts                                 ? ACTION_NONE
                : restart_needs_new_result(core, member) ? ACTION_DOUBT
                                                         : ACTION_WANT_RESTART;

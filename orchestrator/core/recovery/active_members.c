@@ -3,7 +3,9 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 
 #include <stdio.h>
 
@@ -12,9 +14,12 @@ bool core_is_idle(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    return s->run == RUN_ACTIVE && s->active != NONE && s->active != member &&
-           !ledger_is_moving(s) && m->verdict == STATE_CRITICAL &&
-           node->verdict != STATE_CRITICAL && !node_is_unreachable(node);
+    bool is_standby =
+        s->run == RUN_ACTIVE && s->active != NONE && s->active != member && !ledger_is_moving(s);
+    return (is_standby || stop_request_excuses(core, s) ||
+            ledger_instance_of(core, member)->is_halted) &&
+           m->verdict == STATE_CRITICAL && node->verdict != STATE_CRITICAL &&
+           !node_is_unreachable(node);
 }
 
 bool core_is_active(const struct core *core, int32_t member)
@@ -47,6 +52,8 @@ const char *core_service_phase(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     if (ledger_is_moving(s))
         return ledger_move_name(s);
+    if (s->is_stopped && s->active == NONE)
+        return activity_has_commands(core, s) ? N_("stopping") : N_("stopped");
     if (s->is_spread)
         return N_("steady");
     if (ledger_is_moving(core_service(core, dependency_head(core, service))))

@@ -112,7 +112,11 @@ static void emit_command(const struct core *core, const struct ledger_command *c
         order.kind = is_started ? ORDER_START : ORDER_PROMOTE;
         break;
     case COMMAND_RESTART:
-        order.kind = ORDER_RESTART;
+        order.kind =
+            ledger_instance_of(core, command->member)->is_halted ? ORDER_START : ORDER_RESTART;
+        break;
+    case COMMAND_HALT:
+        order.kind = ORDER_STOP;
         break;
     case COMMAND_REJOIN:
         order.kind = ORDER_REJOIN;

@@ -4,10 +4,10 @@
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/address_record.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/life_cycle.h"
-#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
@@ -91,7 +91,7 @@ static void hold_failed(struct core *core, struct vip *vip, const struct fact *f
     else if (stays)
         vip_held(core, vip, effects);
     else if (s != NULL && s->is_spread && !is_lost && !awaits_login(core, vip, f))
-        spread_refused(core, vip, effects);
+        address_note_refusal(core, vip, effects);
     else if (f->outcome.result != RESULT_UNREACHABLE)
         vip_set(core, vip, VIP_LOST); /* rule 15 puts it back */
 }

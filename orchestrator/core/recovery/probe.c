@@ -393,6 +393,7 @@ void probe_note_boot(struct core *core, int32_t node)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
+        ledger_note_boot(core, i);
         if (!has_roles(core, core_service(core, core_member(core, i)->service)))
             continue;
         bool loses_role = is_unwatched_master(core, i);

@@ -35,8 +35,8 @@ int64_t steady_align_vips(struct core *core, int32_t service, bool *grants, stru
             } else if (due_ms < wake_ms) {
                 wake_ms = due_ms;
             }
-        } else if (!is_automatic) {
-            continue;
+        } else if (!is_automatic || core->rules >= RULES_PLANNER) {
+            continue; /* The planner decides where an address belongs. */
         } else if (vip->phase != VIP_FREE &&
                    (vip->holder != node || !site_allows_vip(core, vip, node))) {
             vip_release(core, vip, effects);
@@ -80,7 +80,8 @@ static void report_hold(const struct service *s, const struct decision *d, struc
         return;
     bool is_planned = d->rule == RULE_FAILBACK_MANUAL || d->rule == RULE_ORDERED ||
                       d->rule == RULE_SPREAD || d->rule == RULE_REBALANCE ||
-                      d->rule == RULE_SITE_RETURN || d->rule == RULE_STALE;
+                      d->rule == RULE_SITE_RETURN || d->rule == RULE_STOPPED ||
+                      d->rule == RULE_STALE;
     journal_add(effects, is_planned ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD, service_name(s),
                 "nothing is done (rule %d, %s): %s", d->rule, rule_name(d->rule), d->text);
     journal_identify(effects, d->rule, "", "");

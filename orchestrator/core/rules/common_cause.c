@@ -120,6 +120,8 @@ int64_t common_cause_fall_ms(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     bool should_pass =
         s->active == member || (s->run == RUN_EVERYWHERE && !election_is_followed(core, s));
+    if (s->is_clone && core->rules >= RULES_PLANNER) /* What was not started has not failed. */
+        should_pass &= m->has_worked;
     return m->verdict == STATE_CRITICAL && should_pass ? m->since_ms : 0;
 }
 

@@ -9,6 +9,7 @@
 #include "orchestrator/core/life_cycle.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/move_compare.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -61,13 +62,39 @@ static bool lacks_declaration(const struct core *core, int32_t service, const st
     return true;
 }
 
-static bool is_held(const struct core *core, int32_t target, char reply[LINE_SIZE])
+static bool is_held(const struct core *core, const struct fact *f, int32_t target,
+                    char reply[LINE_SIZE])
 {
     struct decision d = {.wake_ms = NEVER_MS};
-    bool waits = life_cycle_of(core)->holds_request(core, target, &d);
+    bool waits = life_cycle_of(core)->holds_request(core, f, target, &d);
     if (waits)
         text_copy(reply, LINE_SIZE, d.text);
     return waits;
+}
+
+/* The API's default says nothing about an instance whose node can be asked and whose checks pass.
+ */
+static bool declares(const struct core *core, int32_t service, const struct fact *f)
+{
+    int32_t active = core_service(core, service)->active;
+    return f->request.is_stopped && decide_skippable_stop(core, service) != NULL &&
+           (!f->request.is_assumed || node_is_unreachable(core_node_of(core, active)) ||
+            probe_read_checks(core, active) == SIGNS_FAIL);
+}
+
+/* A declaration covers the whole group. Its stops are still sent wherever that is possible. */
+static void declare_group(struct core *core, int32_t head, const struct fact *f,
+                          struct effects *effects)
+{
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i)) {
+        const struct service *s = core_service(core, i);
+        if (!declares(core, i, f))
+            continue;
+        core_change_member(core, core_member(core, s->active))->instance.is_declared = true;
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "declared stopped on %s by %s", core_node_of(core, s->active)->name,
+                    f->request.author);
+    }
 }
 
 static void apply_declaration(struct core *core, int32_t service, const struct fact *f,
@@ -75,7 +102,9 @@ static void apply_declaration(struct core *core, int32_t service, const struct f
 {
     struct service *s = core_service(core, service);
     const char *node = decide_skippable_stop(core, service);
-    if (core->rules < RULES_DECLARED_STOP || node == NULL)
+    if (core->rules >= RULES_PLANNER)
+        declare_group(core, service, f, effects);
+    if (core->rules < RULES_DECLARED_STOP || core->rules >= RULES_PLANNER || node == NULL)
         return;
     if (f->request.is_stopped)
         journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
@@ -124,6 +153,11 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
                       service_name(s));
         return;
     }
+    if (s->is_stopped) {
+        journal_reply(effects, false, "%s is stopped on request; 'ephorctl start' ends that",
+                      service_name(s));
+        return;
+    }
     if (ledger_is_moving(s) ||
         (s->active != NONE && ledger_is_busy(core_member(core, s->active)))) {
         journal_reply(effects, false, "a recovery of %s is in progress (%s); try again in a moment",
@@ -146,8 +180,9 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
     if (refuses_frozen(core, s, effects))
         return;
     /* A person who was asked about the active member has said nothing about the others. */
-    bool is_declared = f->request.is_stopped && decide_skippable_stop(core, i) == NULL;
-    if (is_held(core, target, reply) ||
+    bool is_declared = f->request.is_stopped && decide_skippable_stop(core, i) == NULL &&
+                       (!f->request.is_assumed || core->rules < RULES_PLANNER);
+    if (is_held(core, f, target, reply) ||
         instances_refuse_move(core, target, f, is_declared, reply, effects)) {
         journal_reply(effects, false, "%s is not moved: %s", service_name(s), reply);
         return;

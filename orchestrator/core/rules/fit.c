@@ -111,6 +111,7 @@ static bool can_begin(const struct core *core, int32_t member, bool is_return, c
     return !ledger_is_busy(m) ||
            refuse(reason,
                   ledger_running(m) == COMMAND_REJOIN   ? N_("it is rejoining on %s")
+                  : ledger_running(m) == COMMAND_HALT   ? N_("it is being stopped on %s")
                   : ledger_running(m) == COMMAND_DETACH ? N_("it is being detached on %s")
                                                         : N_("it is being restarted on %s"),
                   node->name);
@@ -252,6 +253,8 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     char text[TEXT_SIZE];
     if (!can_begin(core, member, false, reason))
         return false;
+    if (ledger_instance_of(core, member)->is_halted)
+        return refuse(reason, "it is stopped on %s", core_node_of(core, member)->name);
     if (m->verdict <= STATE_WARNING && needs_result(core, member) &&
         probation_hides_result(core, m->checks) && !core_is_active(core, member))
         return refuse(reason, "a changed check has not passed on %s yet",
@@ -301,7 +304,8 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
         int32_t own = dependency_member_on(core, i, m->node);
         char why[TEXT_SIZE];
         text_copy(why, sizeof(why), _("it has no member there"));
-        if (own != NONE && stands_alone(core, own, why) && fit_has_room(core, own, why))
+        if (core_service(core, i)->is_stopped ||
+            (own != NONE && stands_alone(core, own, why) && fit_has_room(core, own, why)))
             continue;
         return refuse(reason, "%s could not move with it to %s, since %s", name_of(core, i),
                       core_node(core, m->node)->name, why);

@@ -23,6 +23,8 @@ static const char *find_obstacle(const struct core *core, int32_t member)
         return "no restart command is configured";
     if (s->is_observed)
         return "it is only observed (mode = \"observe\")";
+    if (s->is_stopped)
+        return "it is stopped on request; 'ephorctl start' ends that";
     if (ledger_is_moving(s) || ledger_is_busy(m))
         return "a recovery is in progress; try again in a moment";
     if (s->run == RUN_ACTIVE && s->active != member)
@@ -75,7 +77,7 @@ void restart_request(struct core *core, const struct fact *f, struct effects *ef
         return;
     const char *obstacle = find_obstacle(core, member);
     struct decision held = {.wake_ms = NEVER_MS};
-    if (obstacle == NULL && life_cycle_of(core)->holds_restart(core, member, &held))
+    if (obstacle == NULL && life_cycle_of(core)->holds_request(core, f, member, &held))
         obstacle = held.text;
     journal_member(core, member, name);
     if (obstacle != NULL) {

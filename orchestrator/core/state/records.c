@@ -1,6 +1,8 @@
 /* What only few services, members and checks have, and what controllers think of each check. */
 #include "orchestrator/core/core.h"
 
+#include <string.h>
+
 static const struct service_more no_service_more = {.after_member = NONE, .better = NONE};
 static const struct member_more no_member_more;
 static const struct check_more no_check_more;
@@ -83,4 +85,40 @@ struct opinion *core_change_opinion(struct core *core, struct check *check, uint
 {
     check->said |= (uint16_t)(1U << seat);
     return opinion_of(core, check, seat);
+}
+
+static void copy_range(struct core *copy, const struct core *core, size_t from, size_t to)
+{
+    memcpy(array_of(copy, from), array_of(core, from), to - from);
+}
+
+static void copy_checks(struct core *copy, const struct core *core)
+{
+    for (int32_t i = 0; i < core_check_count(core); i++) {
+        const struct check *check = core_check(core, i);
+        if (check->has_more)
+            *more_of_check(copy, core_check(copy, i)) = *more_of_check(core, check);
+        for (uint32_t seat = 1; check->said >> seat != 0; seat++)
+            *opinion_of(copy, core_check(copy, i), seat) = *core_opinion(core, check, seat);
+    }
+}
+
+struct core *core_copy(void *block, const struct core *core)
+{
+    struct core *copy = block;
+    copy_range(copy, core, 0, core->service_more_offset);
+    copy_range(copy, core, core->settings_offset,
+               core->settings_offset + core->settings_end * sizeof(struct service_settings));
+    copy_range(copy, core, core->id_offset, core->id_offset + core->ids_end);
+    copy_range(copy, core, core->mark_offset, core_size(&core->shape));
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (core_service(core, i)->has_more)
+            *more_of_service(copy, core_service(copy, i)) =
+                *more_of_service(core, core_service(core, i));
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        if (core_member(core, i)->has_more)
+            *more_of_member(copy, core_member(copy, i)) =
+                *more_of_member(core, core_member(core, i));
+    copy_checks(copy, core);
+    return copy;
 }

@@ -168,7 +168,7 @@ static void visit_member(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &m->is_known);
     visit_time(v, &m->since_ms);
     visit_gone_text(v);
-    visit_u8(v, &m->step, STEP_DETACHING + 1);
+    visit_u8(v, &m->step, (v->version >= VERSION_REAL_TIME ? STEP_HALTING : STEP_DETACHING) + 1);
     visit_u64(v, &more.order);
     int64_t deadline_ms = ledger_is_busy(m) ? m->wake_ms : NEVER_MS;
     visit_deadline(v, &deadline_ms);
@@ -487,7 +487,7 @@ static void visit_core(struct visit *v, struct core *core)
     if (v->version >= VERSION_HEALTH && core->has_sources)
         *v = snapshot_visit_memberships(*v, core);
     if (v->version >= VERSION_REAL_TIME)
-        *v = snapshot_visit_time(*v, core);
+        *v = snapshot_visit_ledger(snapshot_visit_time(*v, core), core);
     else if (v->mode == VISIT_READ)
         core->gaps.term = core->term;
 }

@@ -169,6 +169,7 @@ enum { VERSION_REAL_TIME = 12 };
 struct visit snapshot_visit_replications(struct visit v, struct core *core);
 struct visit snapshot_visit_memberships(struct visit v, struct core *core);
 struct visit snapshot_visit_restraint(struct visit v, struct core *core);
+struct visit snapshot_visit_ledger(struct visit v, struct core *core);
 struct visit snapshot_visit_time(struct visit v, struct core *core);
 
 #endif

@@ -1,6 +1,7 @@
 #include "orchestrator/core/state/stale.h"
 
 #include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/dependencies.h"
 
 enum mark {
@@ -11,6 +12,7 @@ enum mark {
     MARK_HANDOVER,
     MARK_WAITING,
     MARK_ALIKE,
+    MARK_UNPLANNED,
     MARKS
 };
 
@@ -84,9 +86,41 @@ int32_t stale_next_waiting(const struct core *core, int32_t service)
     return next_mark(core, MARK_WAITING, service);
 }
 
+int32_t stale_next_unplanned(const struct core *core, int32_t service)
+{
+    return next_mark(core, MARK_UNPLANNED, service);
+}
+
+bool stale_has(const struct core *core, int32_t service)
+{
+    return (marks_of(core, MARK_STALE)[service / 64] >> (service % 64) & 1U) != 0;
+}
+
 void stale_settle(struct core *core, int32_t service)
 {
     set_mark(core, MARK_STALE, service, false);
+}
+
+void stale_note_plan(struct core *core, int32_t service, int64_t wake_ms)
+{
+    set_mark(core, MARK_UNPLANNED, service, false);
+    core_service(core, service)->plan_ms = wake_ms;
+    core->plan_due_ms = wake_ms < core->plan_due_ms ? wake_ms : core->plan_due_ms;
+}
+
+void stale_find_unplanned(struct core *core)
+{
+    if (core->at_ms < core->plan_due_ms)
+        return;
+    core->plan_due_ms = NEVER_MS;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        struct service *s = core_service(core, i);
+        if (core->at_ms >= s->plan_ms) {
+            set_mark(core, MARK_UNPLANNED, i, true);
+            s->plan_ms = NEVER_MS;
+        }
+        core->plan_due_ms = s->plan_ms < core->plan_due_ms ? s->plan_ms : core->plan_due_ms;
+    }
 }
 
 static int32_t *list_of(struct core *core, const struct check *check)
@@ -202,6 +236,7 @@ void stale_link(struct core *core)
     }
     link_checks(core, 0);
     link_ties(core);
+    stop_request_spread(core);
     link_parents(core);
     find_busy_nodes(core);
     for (int32_t i = 0; i < core_service_count(core); i++)
@@ -219,21 +254,23 @@ void core_mark_all_stale(struct core *core)
 
 void stale_service(struct core *core, int32_t service)
 {
-    if (service != NONE)
-        set_mark(core, MARK_STALE, service, true);
+    if (service == NONE)
+        return;
+    set_mark(core, MARK_STALE, service, true);
+    set_mark(core, MARK_UNPLANNED, service, true);
 }
 
 void stale_services(struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++)
-        set_mark(core, MARK_STALE, i, true);
+        stale_service(core, i);
 }
 
 void stale_tied(struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++)
         if (core_service(core, i)->is_tied)
-            set_mark(core, MARK_STALE, i, true);
+            stale_service(core, i);
 }
 
 void stale_dependents(struct core *core, int32_t service)

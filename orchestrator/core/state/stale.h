@@ -37,6 +37,15 @@ int32_t stale_next(const struct core *core, int32_t service);
 /* It was decided about; said before, for that may be a reason to do so again. */
 void stale_settle(struct core *core, int32_t service);
 
+bool stale_has(const struct core *core, int32_t service);
+
+/* A service is unplanned from each time that it becomes stale, and from its time to be looked at
+ * again, until the planner has found no step for it. No rule of the state machine may read these
+ * marks, because only the leader clears them. */
+void stale_find_unplanned(struct core *core);
+int32_t stale_next_unplanned(const struct core *core, int32_t service);
+void stale_note_plan(struct core *core, int32_t service, int64_t wake_ms);
+
 /* Behind that: when it is due again, whether it is busy (it moves, restarts a member or runs a
  * hook), and whether it is critical. */
 void stale_note(struct core *core, int32_t service);

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/evidence.h"
@@ -46,6 +47,8 @@ static void follow_rules(struct core *core, struct effects *effects)
         core_mark_all_stale(core); /* Rule 21 counts other members from now on. */
     }
     bool has_probed = core->rules >= RULES_PROBE;
+    if (core->rules < RULES_PLANNER && known >= RULES_PLANNER)
+        past_hand_over(core);
     core->rules = known;
     if (!has_probed)
         probe_assume_managed(core);

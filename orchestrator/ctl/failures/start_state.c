@@ -37,6 +37,7 @@ static int adopt(struct machine *machine, const ProtobufCBinaryData *policy,
     fact.wall_ms = old == NULL ? FIRST_MS : old->wall_ms;
     fact.body_case = EPHOR__FACT__BODY_POLICY;
     fact.policy = &adopted;
+    machine->plans_itself = true;
     machine_take(machine, old == NULL ? 1 : old->index + 1, old == NULL ? 1 : old->term, &fact,
                  scratch, &is_adopted);
     return is_adopted ? ERR_OK : err_set(e, ERR_REFUSED, "%s", scratch->reply);

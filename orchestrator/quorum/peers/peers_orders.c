@@ -92,6 +92,18 @@ static void fill_arm(const struct machine *machine, const struct order *order, E
     fill_action(vip->role->stop, to);
 }
 
+/* The policy has only the restart of an agent that runs everywhere. */
+static void set_verb(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    char **argv = list->orders[list->count - 1].argv = calloc(2, sizeof(char *));
+    list->is_cut |= argv == NULL;
+    if (argv == NULL || to->n_argv != 2)
+        return;
+    argv[0] = to->argv[0];
+    argv[1] = (char *)(uintptr_t)order_kind_name(order->kind);
+    to->argv = argv;
+}
+
 static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
 {
     Ephor__Service *service = machine_service(quorum_newest(list->quorum), order->service);
@@ -99,7 +111,12 @@ static void fill_command(struct order_list *list, const struct order *order, Eph
     list->is_cut |= service == NULL;
     const Ephor__Action *action =
         service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
-    fill_action(action, to);
+    bool is_of_agent = action == NULL && service != NULL &&
+                       (order->kind == ORDER_START || order->kind == ORDER_STOP) &&
+                       core_service(quorum_newest(list->quorum)->core, order->service)->is_clone;
+    fill_action(is_of_agent ? service->restart : action, to);
+    if (is_of_agent)
+        set_verb(list, order, to);
 }
 
 /* Its command, then the name and the address of the primary's node. */

@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/life_cycle.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/address_check.h"
@@ -71,7 +71,7 @@ uint32_t rule_explain_at(const struct core *core, int32_t service, int64_t wall_
     struct rule_trace trace = {.list = explanations,
                                .age_ms = core->wall_ms > 0 ? wall_ms - core->wall_ms : 0};
     struct decision decision;
-    life_cycle_of(core)->decide(core, service, &trace, &decision);
+    core_decide(core, service, &trace, &decision);
     explain_vips(core, service, &trace);
     explain_restraint(core, core_service(core, service), &trace);
     replication_explain(core, service, &trace);

@@ -1,0 +1,10 @@
+/* Within each entry, the ledger records what has ended or expired, and keeps granted addresses up.
+ * It leaves every choice to the steps of the planner. */
+#ifndef CORE_LEDGER_REVIEW_H
+#define CORE_LEDGER_REVIEW_H
+
+#include "orchestrator/core/life_cycle.h"
+
+extern const struct life_cycle ledger_life_cycle;
+
+#endif

@@ -1,0 +1,34 @@
+/* Rule 55: `ephorctl stop` keeps a service stopped until `ephorctl start`.
+ *
+ * The request is only recorded here. It also covers the followers of that service and all that
+ * requires it, directly or not, which `is_stopped` says of each. The planner then stops them in
+ * order like any others. Such a service is not down, so it raises no alarm unless its stop fails.
+ * That lasts until its next start has succeeded or failed. */
+#ifndef CORE_LEDGER_STOP_REQUEST_H
+#define CORE_LEDGER_STOP_REQUEST_H
+
+#include "orchestrator/core/core.h"
+
+void stop_request_apply(struct core *core, const struct fact *f, struct effects *effects);
+
+/* Derives is_stopped of all services from the requests and the ties. */
+void stop_request_spread(struct core *core);
+
+/* Returns the service whose request keeps this one stopped, which may be itself, or NONE. */
+int32_t stop_request_find(const struct core *core, int32_t service);
+
+/* Is it stopped on request, or still starting after that? */
+static inline bool stop_request_excuses(const struct core *core, const struct service *s)
+{
+    return s->is_stopped || core_service_more(core, s)->is_resting;
+}
+
+/* Has a stop failed that the request needs, or does it wait for an unreachable node? */
+bool stop_request_is_stuck(const struct core *core, const struct service *s);
+
+/* Takes the state that the service has by its members and addresses, and returns the one to show.
+ */
+enum state stop_request_review(struct core *core, int32_t service, enum state state);
+void stop_request_note_failure(struct core *core, struct service *s);
+
+#endif

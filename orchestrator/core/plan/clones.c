@@ -1,0 +1,148 @@
+/* A clone runs on all its members, so its instances have no goals. Each is stopped while it has one
+ * of the reasons below, and started as soon as it has none and all that it requires works.
+ *
+ * Like a restart, a stop is wanted first, which makes the dependants stop. A promoted instance is
+ * demoted before that, by the goal that the same reason gives its service. A failed stop is no
+ * stop: what lies beneath it stays until the next try. */
+#include "orchestrator/core/plan/next_step.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/plan/reasons.h"
+#include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/pause.h"
+
+/* The others go first, one at a time, and all stay if the new definition does not work on one. */
+bool plan_may_renew(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
+    if (again_ms > core->at_ms) {
+        rule_wake(d, again_ms);
+        return false;
+    }
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        bool is_renewed = !ledger_is_outdated(core, i);
+        if (i == member || !node_is_reached(core_node(core, m->node)))
+            continue;
+        if (ledger_is_busy(m) || (is_renewed && !m->has_worked) ||
+            (!is_renewed && s->active == member && ledger_instance_of(core, i)->failed_halts == 0))
+            return false;
+    }
+    return true;
+}
+
+/* Settles the decision if the instance should not run. */
+static bool has_reason(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct going going = order_find_going_on(core, m->service, m->node);
+    if (s->is_stopped)
+        reasons_explain_stop(core, m->service, NULL, d);
+    else if (going.service != NONE)
+        rule_decide(d, NULL, RULE_ORDERED, "it requires %s, which %s",
+                    service_name(core_service(core, going.service)),
+                    going.is_gone ? _("has no active member") : _("is being stopped"));
+    else if (ledger_is_outdated(core, member) &&
+             (ledger_is_busy(m) || plan_may_renew(core, member, d)))
+        rule_decide(d, NULL, RULE_REDEFINED, "its definition has changed");
+    else
+        return false;
+    return true;
+}
+
+/* A stop for a service that moves or restarts is part of that action, also during a pause. */
+static bool is_allowed(const struct core *core, int32_t member, bool is_automatic,
+                       struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    if (!node_takes_commands(core_node(core, m->node))) {
+        rule_decide(d, NULL, RULE_UNKNOWN, "its node is unreachable");
+        return false;
+    }
+    return ((!is_automatic && pause_of(core, m->service) == NULL) ||
+            decide_is_allowed(core, m->service, NULL, d)) &&
+           !decide_is_held(core, m->node, m->service, NULL, d) &&
+           command_limit_has_room(core, m->node, NULL, d);
+}
+
+static bool is_blocked(const struct core *core, int32_t member, struct stop_terms terms,
+                       struct decision *d)
+{
+    return order_is_blocked_on(core, member, NULL, d) ||
+           (order_is_needed(core, member) &&
+            order_is_blocked(core, core_member(core, member)->service, terms, NULL, d));
+}
+
+static bool wants_halt(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
+    struct decision held = *d;
+    if (!has_reason(core, member, d) || ledger_has_role(core_service(core, m->service), member))
+        return false;
+    bool is_automatic =
+        d->rule != RULE_ORDERED || order_find_going_on(core, m->service, m->node).is_gone;
+    if (again_ms > core->at_ms) {
+        rule_wake(d, again_ms);
+        return false;
+    }
+    if (is_allowed(core, member, is_automatic, &held) &&
+        !is_blocked(core, member,
+                    (struct stop_terms){.index = UINT64_MAX, .backs_off = is_automatic}, &held))
+        return true;
+    rule_wake(&held, d->wake_ms);
+    *d = held;
+    return false;
+}
+
+static enum action halt(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct stop_terms terms = {.index = ledger_member_command(core, member).id};
+    if (s->is_clone && !s->is_observed && has_reason(core, member, d) &&
+        !node_is_unreachable(core_node(core, m->node)) && !ledger_has_role(s, member) &&
+        !is_blocked(core, member, terms, d))
+        return order_find_user_of(core, member) == NONE ? ACTION_HALT : ACTION_NONE;
+    text_copy(d->text, sizeof(d->text), "it is not stopped after all");
+    return ACTION_END_RESTART;
+}
+
+static enum action launch(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (has_reason(core, member, d))
+        return ACTION_NONE;
+    struct missing missing = order_find_missing(core, m->service, m->node, d);
+    if (missing.service != NONE) {
+        order_explain_missing(core, missing.service, RULE_ORDERED, NULL, d);
+        return ACTION_NONE;
+    }
+    return is_allowed(core, member, stop_request_excuses(core, s), d) ? ACTION_LAUNCH : ACTION_NONE;
+}
+
+bool plan_clone(const struct core *core, int32_t member, struct decision *d, enum action *action)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule)) {
+        *action = halt(core, member, d);
+        return true;
+    }
+    if (!s->is_clone || s->is_observed || ledger_is_busy(m))
+        return false;
+    if (ledger_instance_of(core, member)->is_halted) {
+        *action = launch(core, member, d);
+        return true;
+    }
+    *action = wants_halt(core, member, d) ? ACTION_WANT_RESTART : ACTION_NONE;
+    return d->rule != RULE_NONE;
+}

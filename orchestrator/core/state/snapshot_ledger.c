@@ -1,0 +1,51 @@
+/* The part of a snapshot that only the rules of the planner need. Few objects have any of it. */
+#include "orchestrator/core/state/snapshot_visit.h"
+
+static void visit_instance(struct visit *v, struct core *core, struct member *m)
+{
+    struct member_instance instance = core_member_more(core, m)->instance;
+    bool has_worked = m->has_worked;
+    bool has_any = instance.former_index != 0 || instance.halt_again_ms != 0 ||
+                   instance.failed_halts > 0 || instance.is_halted || instance.is_declared;
+    visit_bool(v, &has_worked);
+    visit_bool(v, &has_any);
+    if (v->mode == VISIT_READ)
+        m->has_worked = has_worked;
+    if (!has_any)
+        return;
+    visit_u64(v, &instance.former_index);
+    visit_time(v, &instance.halt_again_ms);
+    visit_u8(v, &instance.failed_halts, FAILED_STOPS_MAX + 1);
+    visit_bool(v, &instance.is_halted);
+    visit_bool(v, &instance.is_declared);
+    if (v->mode == VISIT_READ)
+        core_change_member(core, m)->instance = instance;
+}
+
+static void visit_stop(struct visit *v, struct core *core, struct service *s)
+{
+    struct stop_request stop = core_service_more(core, s)->stop;
+    bool is_resting = core_service_more(core, s)->is_resting;
+    bool has_any = stop.since_ms != 0 || is_resting;
+    visit_bool(v, &has_any);
+    if (!has_any)
+        return;
+    visit_time(v, &stop.since_ms);
+    visit_text(v, stop.author, sizeof(stop.author));
+    visit_text(v, stop.reason, sizeof(stop.reason));
+    visit_bool(v, &is_resting);
+    if (v->mode != VISIT_READ)
+        return;
+    core_change_service(core, s)->stop = stop;
+    core_change_service(core, s)->is_resting = is_resting;
+}
+
+struct visit snapshot_visit_ledger(struct visit v, struct core *core)
+{
+    visit_u64(&v, &core->directed_index);
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        visit_instance(&v, core, core_member(core, i));
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        visit_stop(&v, core, core_service(core, i));
+    return v;
+}

@@ -1,0 +1,1 @@
+# Changed definitions of running services, and clones with requirements.

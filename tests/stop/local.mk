@@ -1,0 +1,1 @@
+# Services that an operator has stopped.
