@@ -92,7 +92,7 @@ static struct prospect track_all(struct failure_world *w, int64_t now_ms, int64_
             continue;
         prospect.judge_ms = sooner(prospect.judge_ms, track(w, i, now_ms));
         if (w->outcomes[i].result == OUTCOME_UNAFFECTED)
-            prospect.is_open |= ledger_is_moving(s) || s->wake_ms < end_ms;
+            prospect.is_open |= ledger_is_moving(s) || sooner(s->wake_ms, s->plan_ms) < end_ms;
     }
     return prospect;
 }

@@ -6,6 +6,7 @@
 #include "orchestrator/machine/machine.h"
 
 #include "tests/bench/result.h"
+#include "tests/harness/leader.h"
 #include "tests/unit/big_policy.h"
 
 #include <stdio.h>
@@ -30,11 +31,18 @@ static int64_t now_us(void)
     return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
+static void commit(void *data, Ephor__Fact *fact)
+{
+    struct bench *b = data;
+    fact->at_ms = fact->wall_ms = b->at_ms;
+    machine_take(&b->machine, ++b->index, 1, fact, &b->effects, NULL);
+}
+
 static void apply(struct bench *b, Ephor__Fact *fact)
 {
     int64_t begin_us = now_us();
-    fact->at_ms = fact->wall_ms = b->at_ms;
-    machine_take(&b->machine, ++b->index, 1, fact, &b->effects, NULL);
+    commit(b, fact);
+    leader_log_steps(&b->machine, commit, b);
     int64_t us = now_us() - begin_us;
     b->worst_us = us > b->worst_us ? us : b->worst_us;
 }

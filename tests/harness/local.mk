@@ -10,3 +10,4 @@ LDADD = $(TEST_LINKER) libharness.a libsupervisor.a libchecker.a libquorum.a lib
 	$(CHECK_LIBS) $(CAPNG_LIBS) $(CURL_LIBS) $(IDN2_LIBS) $(JANSSON_LIBS) $(JOSE_LIBS) $(LIBCONFIG_LIBS) $(MHD_LIBS) \
 	$(NETTLE_LIBS) $(NGHTTP2_LIBS) $(PROTOBUF_C_LIBS) $(SQLITE_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(UV_LIBS) \
 	$(XXHASH_LIBS) $(YAML_LIBS) $(ZLIB_LIBS) -lresolv -lm
+EXTRA_DIST += tests/harness/leader.h

@@ -335,7 +335,8 @@ TEST(a_dependency_explains_no_crash_and_no_later_failure, .rows = 8)
     bench_wait(&b, is_crash ? 0 : ALIKE_MS);
     fails(ON_N1, is_crash ? CAUSE_REFUSED : CAUSE_HUNG);
     bench_wait(&b, is_crash ? 0 : 3000);
-    ck_assert_uint_eq(restarts(ON_N1), 1);
+    /* ORDERED: a restart is also a start, so it waits for a service that is required. */
+    ck_assert_uint_eq(restarts(ON_N1), tie_kind != DEPENDENCY_REQUIRES);
 }
 
 TEST(a_member_that_exits_without_its_dependency_keeps_a_restart)

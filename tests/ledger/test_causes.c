@@ -3,7 +3,7 @@
 #include "orchestrator/core/ledger/causes.h"
 #include "tests/harness/harness.h"
 
-enum { LISTED_MAX = 9 };
+enum { LISTED_MAX = 12 };
 
 /* RULE_NONE ends a list. */
 static bool is_listed(const enum rule rules[LISTED_MAX], enum rule rule)
@@ -15,9 +15,10 @@ static bool is_listed(const enum rule rules[LISTED_MAX], enum rule rule)
 }
 
 static const enum rule failures[LISTED_MAX] = {RULE_MOVE, RULE_OUT_OF_REACH};
-static const enum rule forced[LISTED_MAX] = {RULE_PLACE,       RULE_DRAIN,     RULE_DENIED,
-                                             RULE_PROVIDER,    RULE_ORDERED,   RULE_RESTART_FIRST,
-                                             RULE_PROBE_FIRST, RULE_ROLE_LEASE};
+static const enum rule forced[LISTED_MAX] = {RULE_PLACE,       RULE_DRAIN,      RULE_DENIED,
+                                             RULE_PROVIDER,    RULE_ORDERED,    RULE_RESTART_FIRST,
+                                             RULE_PROBE_FIRST, RULE_ROLE_LEASE, RULE_DEPENDENCY,
+                                             RULE_STOPPED,     RULE_REDEFINED};
 
 TEST(each_rule_has_its_urgency, .rows = RULE_COUNT)
 {

@@ -138,6 +138,7 @@ static void apply(struct site *site, Ephor__Fact *fact)
     const struct effects *effects = site->feed->effects;
     fact->at_ms = site->now_s * SECOND;
     fact->wall_ms = wall_ms(site);
+    machine->plans_itself = true;
     machine_take(machine, machine->index + 1, 1, fact, site->feed->effects, NULL);
     for (uint32_t i = 0; site->is_traced && i < effects->count; i++)
         site_trace(site, "  %s: %s", effects_line(effects, i)->object,

@@ -124,7 +124,7 @@ TEST(each_obstacle_prevents_a_requested_restart, .rows = COUNT_OF(of_requests))
         .request = {.service = "web", .node = "n1", .author = "ann", .reason = ""}};
     arrange(row);
     restart_request(b.core, &fact, &b.effects);
-    ck_assert_int_eq(core_member(b.core, 0)->step == STEP_RESTARTING, row->refusal == NULL);
+    ck_assert_int_eq(core_member(b.core, 0)->step == STEP_CLEARING, row->refusal == NULL);
     ck_assert_msg(row->refusal == NULL || strstr(b.effects.reply, row->refusal), "%s",
                   b.effects.reply);
 }

@@ -128,7 +128,7 @@ TEST(a_service_is_started_where_it_was)
     expect("stop web n2, restart app n1, start web n2, ");
 }
 
-TEST(a_service_that_could_not_be_started_again_is_left_running, .rows = 5)
+TEST(a_service_that_could_not_be_started_again_is_left_running, .rows = 4)
 {
     begin(false);
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
@@ -138,14 +138,23 @@ TEST(a_service_that_could_not_be_started_again_is_left_running, .rows = 5)
     else if (_i == 1)
         bench_freeze_node(&b, "n2", "by hand");
     else if (_i == 2)
-        bench_reach(&b, "n2", false);
-    else if (_i == 3)
         service(WEB)->is_observed = true;
     else
         service(WEB)->run = RUN_EVERYWHERE; /* It has no command to stop it. */
     bench_ask(&b, VERB_RESTART, "files", "");
     expect("stop app n1, " RESTART "start app n1, ");
     ck_assert_int_eq(service(WEB)->active, WEB_N2);
+}
+
+TEST(a_restart_is_refused_beneath_a_service_on_an_unreachable_node)
+{
+    begin(false);
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    carry_out();
+    bench_reach(&b, "n2", false);
+    bench_ask(&b, VERB_RESTART, "files", "");
+    ck_assert_ptr_nonnull(strstr(b.effects.reply, "web has to stop first, but n2 is unreachable"));
+    expect("");
 }
 
 TEST(the_restart_of_a_standby_stops_nothing)
@@ -164,12 +173,12 @@ TEST(earlier_rules_stop_nothing)
     expect(RESTART);
 }
 
-TEST(a_failed_stop_neither_holds_the_restart_nor_costs_the_node)
+TEST(a_failed_stop_ends_the_restart_and_does_not_cost_the_node)
 {
     begin(true);
     failing = "stop web n1, ";
     bench_ask(&b, VERB_RESTART, "files", "");
-    expect(STOPS RESTART "start app n1, ");
+    expect("stop web n1, ");
     ck_assert_int_eq(core_vip(b.core, 0)->phase, VIP_HELD);
 }
 

@@ -74,6 +74,7 @@ static enum state truth(uint32_t check)
 static void commit(Ephor__Fact *fact)
 {
     fact->at_ms = fact->wall_ms = (int64_t)++w.index;
+    w.machine.plans_itself = true;
     machine_take(&w.machine, w.index, 1, fact, &w.effects, NULL);
     w.entries++;
     w.bytes += ephor__fact__get_packed_size(fact);

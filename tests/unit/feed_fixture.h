@@ -28,6 +28,7 @@ static inline void play_message(struct play *play, Ephor__Message__BodyCase body
     Ephor__Message m = EPHOR__MESSAGE__INIT;
     m.body_case = body;
     m.feed_state = (Ephor__FeedState *)(void *)content; /* all are pointers in one union */
+    play->feed.machine.plans_itself = true;             /* No leader logs any steps here. */
     ck_assert(feed_take(&play->feed, &m, -1));
 }
 

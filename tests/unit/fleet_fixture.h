@@ -52,6 +52,7 @@ static inline void fleet_apply(struct fleet *fleet, Ephor__Fact__BodyCase kind, 
     uint8_t *bytes = malloc(ephor__fact__get_packed_size(&fact));
     fleet->entry_size = ephor__fact__pack(&fact, bytes);
     clock_t begin = clock();
+    fleet->machine.plans_itself = true;
     machine_apply(&fleet->machine, fleet->machine.index + 1, 1, bytes, fleet->entry_size,
                   &fleet->effects, NULL);
     fleet->apply_ms = (double)(clock() - begin) * 1000 / CLOCKS_PER_SEC;

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/machine.h"
+#include "tests/harness/leader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -132,8 +133,9 @@ static inline void recorder_close(struct recorder *r)
     machine_close(&r->live);
 }
 
-static inline void record(struct recorder *r, Ephor__Fact *fact)
+static inline void record_entry(void *data, Ephor__Fact *fact)
 {
+    struct recorder *r = data;
     fact->at_ms = r->at_ms;
     fact->wall_ms = SCENE_WALL_MS + r->at_ms;
     fact->author = r->author;
@@ -146,6 +148,12 @@ static inline void record(struct recorder *r, Ephor__Fact *fact)
         r->entries = realloc(r->entries, 2 * (size_t)(r->count + 1) * sizeof(entry));
     r->entries[r->count++] = entry;
     machine_apply(&r->live, r->count, 1, entry.bytes, entry.size, &r->effects, NULL);
+}
+
+static inline void record(struct recorder *r, Ephor__Fact *fact)
+{
+    record_entry(r, fact);
+    leader_log_steps(&r->live, record_entry, r);
 }
 
 static inline void recorder_on_order(void *data, const struct order *order)

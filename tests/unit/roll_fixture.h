@@ -8,6 +8,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/machine.h"
+#include "tests/harness/leader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -68,13 +69,20 @@ static inline uint32_t draw(uint32_t below)
     return (uint32_t)(w.random >> 33) % below;
 }
 
-static inline void apply(Ephor__Fact *fact)
+static inline void commit(void *effects, Ephor__Fact *fact)
 {
     fact->at_ms = w.now_ms;
     fact->wall_ms = MONDAY_MS + w.now_ms;
-    machine_take(&w.machine, ++w.index, w.term, fact, &w.effects, NULL);
+    machine_take(&w.machine, ++w.index, w.term, fact, effects, NULL);
     if (w.twin.core != NULL)
         machine_take(&w.twin, w.index, w.term, fact, &w.twin_effects, NULL);
+}
+
+static inline void apply(Ephor__Fact *fact)
+{
+    static struct effects of_steps;
+    commit(&w.effects, fact);
+    leader_log_steps(&w.machine, commit, &of_steps);
 }
 
 #define APPLY(BODY, field, message)                 \

@@ -820,7 +820,7 @@ TEST(test_rule_29_no_more_nodes_are_left_than_allowed)
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
     bench_say(&b, 1, 3, STATE_CRITICAL); /* db on n2 */
     ck_assert_int_eq(core_service(b.core, 1)->rule, RULE_NODE_BUDGET);
-    ck_assert_int_eq(core_service(b.core, 1)->wake_ms, b.at_ms + 600000);
+    ck_assert_int_eq(core_service(b.core, 1)->plan_ms, b.at_ms + 600000);
     bench_wait(&b, 600000);
     ck_assert(bench_told(&b, EVENT_DECISION, "move from n2 to n3"));
 }

@@ -517,7 +517,26 @@ TEST(test_rule_16_only_the_declaration_replaces_a_failed_stop)
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
     bench_declare(&b, "web", "n2");
+    bench_end(&b, ORDER_STOP, "n1",
+              RESULT_FAILED); /* It is still sent, because that is possible. */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
+}
+
+TEST(test_rule_16_the_default_of_the_api_needs_failing_checks, .rows = 2)
+{
+    struct fact f = {
+        .kind = FACT_REQUEST,
+        .request = {VERB_FAILOVER, "web", "n2", "ann", "", .is_stopped = true, .is_assumed = true}};
+    draft.run = RUN_ACTIVE;
+    open_settled();
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_ask(&b, VERB_PAUSE, "", "");
+    if (_i == 1)
+        bench_say(&b, 1, 0, STATE_CRITICAL);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    bench_take(&b, f);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
+    ck_assert_int_eq(web()->phase, _i == 1 ? PHASE_RELEASING : PHASE_STEADY);
 }
 
 TEST(test_rule_16_the_declaration_skips_no_stop_that_can_be_tried)

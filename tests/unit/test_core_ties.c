@@ -161,9 +161,9 @@ TEST(test_rule_9_no_further_restart_once_another_node_is_fit)
         core_change_member(b.core, core_member(b.core, service(WEB)->member_first + i))
             ->avoid_until_ms = b.at_ms + 1000 + AVOID_MS - AVOID_ALONE_MS;
     bench_say(&b, 1, 3, STATE_CRITICAL);
-    ck_assert_int_ne(db->wake_ms, NEVER_MS);
+    ck_assert_int_eq(service(DB)->plan_ms, b.at_ms + 1000);
     bench_wait(&b, 1000);
-    ck_assert_int_eq(db->wake_ms, NEVER_MS);
+    ck_assert_int_eq(service(DB)->plan_ms, NEVER_MS);
 }
 
 TEST(test_rule_26_it_goes_where_its_head_goes)
@@ -238,24 +238,23 @@ TEST(test_rule_27_started_after_and_stopped_before)
     bench_ask(&b, VERB_FAILOVER, "db", "n2");
     ck_assert_int_eq(service(DB)->phase, PHASE_CLEARING);
     ck_assert_int_eq(service(WEB)->phase, PHASE_STOPPING);
-    bench_end(&b, ORDER_STOP, "n1", RESULT_DONE); /* of web: db is not told to stop yet */
-    ck_assert_int_eq(service(DB)->phase, PHASE_CLEARING);
+    bench_end(&b, ORDER_STOP, "n1", RESULT_DONE); /* of web */
+    ck_assert_int_eq(service(DB)->phase, PHASE_STOPPING);
     carry_out();
     ck_assert_str_eq(place(DB), "n2");
     ck_assert_str_eq(place(WEB), "n1");
 }
 
-TEST(test_rule_27_does_not_wait_for_ever)
+TEST(test_rule_27_a_failed_stop_ends_the_move_beneath_it)
 {
     draft.run = RUN_ACTIVE;
     draft.adjust = web_requires_db;
     open_settled();
     bench_ask(&b, VERB_FAILOVER, "db", "n2");
     bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED); /* of web */
-    ck_assert_int_eq(service(DB)->phase, PHASE_STOPPING);
-    bench_done(&b, ORDER_STOP, "n1");
+    ck_assert_int_eq(service(DB)->phase, PHASE_STEADY);
     carry_out();
-    ck_assert_str_eq(place(DB), "n2");
+    ck_assert_str_eq(place(DB), "n1");
     ck_assert_int_eq(service(WEB)->rule, RULE_HEALTHY);
 }
 
@@ -359,19 +358,20 @@ TEST(a_cancelled_failback_is_repeated_ever_later_and_delays_no_failover)
     cancel_next_failback();
     ck_assert_int_eq(cancel_next_failback(), 60);
     ck_assert_int_eq(cancel_next_failback(), 120);
+    bench_wait(&b, 1);
     bench_say(&b, 1, 4, STATE_CRITICAL);
     carry_out();
     for (int32_t i = 0; i < 3; i++)
         ck_assert_str_eq(place(i), "n1");
 }
 
-TEST(a_follower_does_not_start_without_one_that_was_left_behind)
+TEST(a_failed_head_stays_beneath_a_follower_that_cannot_be_stopped)
 {
     open_chain();
     bench_say(&b, 1, 3, STATE_CRITICAL);
     unstoppable = FILES;
     carry_out();
-    ck_assert_str_eq(place(DB), "n2");
+    ck_assert_str_eq(place(DB), "n1");
     ck_assert_str_eq(place(WEB), "");
     unstoppable = NONE;
     bench_wait(&b, 700000);

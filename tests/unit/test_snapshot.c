@@ -81,6 +81,7 @@ TEST(test_round_trip_at_random_states, .rows = 4)
         walk_step(&plain_walk, &plain);
         check_same_lines(&b.effects, &plain.effects);
         check_round_trip();
+        core_settle(b.core, &b.effects); /* The times of the planner are no state. */
         ck_assert_int_eq(core_next_deadline(b.core), core_next_deadline(plain.core));
     }
     bench_close(&plain);

@@ -124,7 +124,7 @@ static enum action plan_upkeep(const struct core *core, int32_t service, struct 
                                int32_t *vip)
 {
     const struct service *s = core_service(core, service);
-    if (s->active == NONE || ledger_progress(s) < GOAL_SERVING)
+    if (s->is_spread || s->active == NONE || ledger_progress(s) < GOAL_SERVING)
         return ACTION_NONE;
     if (!ledger_is_moving(s) && (d->rule == RULE_HEALTHY || d->rule == RULE_FAILBACK_MANUAL) &&
         move_remembers_failure(core, s))

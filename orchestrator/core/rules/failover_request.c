@@ -91,9 +91,12 @@ static void declare_group(struct core *core, int32_t head, const struct fact *f,
         if (!declares(core, i, f))
             continue;
         core_change_member(core, core_member(core, s->active))->instance.is_declared = true;
-        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
-                    "declared stopped on %s by %s", core_node_of(core, s->active)->name,
-                    f->request.author);
+        journal_add(
+            effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+            node_is_unreachable(core_node_of(core, s->active))
+                ? "the stop on %s is skipped: declared stopped by %s"
+                : "if the stop on %s fails again, the move continues: declared stopped by %s",
+            core_node_of(core, s->active)->name, f->request.author);
     }
 }
 

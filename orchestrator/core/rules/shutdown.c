@@ -62,6 +62,8 @@ static bool is_needed(const struct core *core, int32_t member)
     const struct service *s = core_service(core, core_member(core, member)->service);
     if (s->is_observed)
         return false;
+    if (stale_is_unplanned(core, core_member(core, member)->service))
+        return true;         /* Its next steps are not in the log yet. */
     if (ledger_is_moving(s)) /* A move from a lost node may wait for a person. */
         return s->from == NONE || node_is_reached(core_node_of(core, s->from));
     return has_unconfirmed_vip(core, s) ||

@@ -39,6 +39,11 @@ static void set_mark(struct core *core, enum mark mark, int32_t service, bool is
     *word = is_set ? *word | bit : *word & ~bit;
 }
 
+static bool has_mark(const struct core *core, enum mark mark, int32_t service)
+{
+    return (marks_of(core, mark)[service / 64] >> (service % 64) & 1U) != 0;
+}
+
 static int32_t next_mark(const struct core *core, enum mark mark, int32_t from)
 {
     const uint64_t *marks = marks_of(core, mark);
@@ -91,9 +96,14 @@ int32_t stale_next_unplanned(const struct core *core, int32_t service)
     return next_mark(core, MARK_UNPLANNED, service);
 }
 
+bool stale_is_unplanned(const struct core *core, int32_t service)
+{
+    return core->rules >= RULES_PLANNER && has_mark(core, MARK_UNPLANNED, service);
+}
+
 bool stale_has(const struct core *core, int32_t service)
 {
-    return (marks_of(core, MARK_STALE)[service / 64] >> (service % 64) & 1U) != 0;
+    return has_mark(core, MARK_STALE, service);
 }
 
 void stale_settle(struct core *core, int32_t service)

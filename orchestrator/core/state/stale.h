@@ -44,6 +44,7 @@ bool stale_has(const struct core *core, int32_t service);
  * marks, because only the leader clears them. */
 void stale_find_unplanned(struct core *core);
 int32_t stale_next_unplanned(const struct core *core, int32_t service);
+bool stale_is_unplanned(const struct core *core, int32_t service);
 void stale_note_plan(struct core *core, int32_t service, int64_t wake_ms);
 
 /* Behind that: when it is due again, whether it is busy (it moves, restarts a member or runs a

@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/plan_facts.h"
+#include "tests/harness/leader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,8 +30,9 @@ static int64_t wall_ms(const struct core_cluster *c)
     return first_wall_ms + c->w->now_ms + gen_clock_error_ms(c->w, 0);
 }
 
-static void commit(struct core_cluster *c, Ephor__Fact *fact)
+static void commit(void *data, Ephor__Fact *fact)
 {
+    struct core_cluster *c = data;
     static struct effects effects;
     uint64_t index = c->machine.index + 1;
     fact->at_ms = core_ms(c);
@@ -46,18 +48,10 @@ void core_cluster_take(struct core_cluster *c, Ephor__Fact *fact)
 {
     char hold[LINE_SIZE];
     Ephor__Fact judged = *fact;
-    struct plan_draft *draft;
     plan_facts_judge(c->machine.core, &judged, hold);
     commit(c, &judged);
-    for (int rounds = 0; c->is_up && (draft = plan_facts_draft(c->machine.core)) != NULL;
-         rounds++) {
-        Ephor__Fact steps = EPHOR__FACT__INIT;
-        PRE(rounds < ROUNDS_MAX && draft->refused == NONE);
-        steps.body_case = EPHOR__FACT__BODY_STEPS;
-        steps.steps = &draft->message;
-        commit(c, &steps);
-        free(draft);
-    }
+    if (c->is_up)
+        leader_log_steps(&c->machine, commit, c);
 }
 
 /* Every second start follows a reboot, after which only the wall clock tells the time. */
