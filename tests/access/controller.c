@@ -150,6 +150,7 @@ void controller_commit(Ephor__Fact *fact)
     feed.fact.data = malloc(ephor__fact__get_packed_size(fact));
     feed.fact.len = ephor__fact__pack(fact, feed.fact.data);
     state.leading = state.storage_ok = state.calm = true;
+    controller.routes->feed->machine.plans_itself = true; /* No leader logs any steps here. */
     deliver(&quorum, MESSAGE_OF(FEED_FACT, feed_fact, &feed), -1);
     deliver(&quorum, MESSAGE_OF(FEED_STATE, feed_state, &state), -1);
     free(feed.fact.data);

@@ -222,6 +222,11 @@ void ledger_note_boot(struct core *core, int32_t member)
     core_node(core, m->node)->is_fallen_stale = core->is_many_stale = true;
     if (m->has_more && !ledger_is_busy(m))
         core_change_member(core, m)->instance = (struct member_instance){0};
+    struct service *s = core_service(core, m->service);
+    if (s->is_stop_failed && s->active == member) {
+        s->is_stop_failed = false;
+        core_change_member(core, m)->failed_stops = 0;
+    }
     stale_service(core, m->service);
 }
 

@@ -52,6 +52,13 @@ static inline bool ledger_has_failed_stop(const struct service *s)
     return s->is_stop_failed;
 }
 
+/* Is it being stopped only because its start has failed? */
+static inline bool ledger_has_failed_start(const struct service *s)
+{
+    return ledger_is_moving(s) && s->target == NONE && s->cause != RULE_ORDERED &&
+           s->cause != RULE_STOPPED;
+}
+
 /* It has a goal and no instance, and waits for other services. */
 static inline bool ledger_is_waiting(const struct service *s)
 {

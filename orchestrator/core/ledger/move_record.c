@@ -503,6 +503,13 @@ static void end_hook(struct core *core, struct service *s, const struct fact *f,
     return_to_origin(core, s);
 }
 
+/* Has the old node been away since its stop began? */
+static bool has_returned(const struct core *core, const struct service *s)
+{
+    const struct node *node = core_node_of(core, s->from);
+    return node_is_reached(node) && node->reach_since_ms > s->since_ms;
+}
+
 bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                        struct effects *effects)
 {
@@ -521,6 +528,9 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
         if (s->run == RUN_ACTIVE)
             ledger_forget_definition(core, s->from);
         note_stopped(core, s);
+    } else if (s->phase == PHASE_STOPPING && has_returned(core, s) &&
+               f->outcome.result == RESULT_UNKNOWN) {
+        move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
         note_failed_stop(core, s);
     } else if (is_done) {

@@ -6,6 +6,7 @@
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
@@ -127,6 +128,12 @@ static bool has_active(const struct core *core, const struct plan_step *step)
     return core_service(core, step->service)->active != NONE;
 }
 
+static bool may_switch_off(const struct core *core, const struct plan_step *step)
+{
+    return names_member(core, step) &&
+           fence_is_due(core, step->decision.target, &(struct decision){.wake_ms = NEVER_MS});
+}
+
 static bool names_address(const struct core *core, const struct plan_step *step)
 {
     return step->vip >= 0 && step->vip < core_vip_count(core) &&
@@ -185,6 +192,7 @@ static const struct {
     [ACTION_FINISH] = {AT(STARTED) | AT(SERVING), NULL},
     [ACTION_SETTLE] = {AT(BETWEEN) | AT(SERVING), may_settle},
     [ACTION_CALM] = {AT(SETTLED), has_active},
+    [ACTION_SWITCH_OFF] = {~0U, may_switch_off},
     [ACTION_NOTE] = {~0U, NULL},
     [ACTION_TAKE_ADDRESS] = {AT(SERVING) | AT(SETTLED), may_take_address},
     [ACTION_GIVE_ADDRESS] = {AT(SERVING) | AT(SETTLED), may_give_address},
@@ -216,7 +224,9 @@ bool ledger_accept(struct core *core, const struct plan_step *step, struct effec
         (actions[step->action].guard != NULL && !actions[step->action].guard(core, step)))
         return false;
     answered_ask(core, &step->decision);
-    if (step->action >= ACTION_NOTE_MEMBER)
+    if (step->action == ACTION_SWITCH_OFF)
+        fence_begin(core, core_member(core, step->decision.target)->node, &step->decision, effects);
+    else if (step->action >= ACTION_NOTE_MEMBER)
         restart_take_step(core, step, effects);
     else if (step->action >= ACTION_TAKE_ADDRESS)
         address_take_step(core, step, effects);

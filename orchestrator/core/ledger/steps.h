@@ -42,7 +42,8 @@ enum action {
     ACTION_FINISH,
     ACTION_SETTLE,
     ACTION_CALM, /* It works and has no reason to leave, so earlier failed stops are forgotten. */
-    ACTION_NOTE, /* It waits for something else than before. */
+    ACTION_SWITCH_OFF, /* the node of a member, for which the service has been waiting */
+    ACTION_NOTE,       /* It waits for something else than before. */
     /* These concern one address, outside of a move. */
     ACTION_TAKE_ADDRESS,
     ACTION_GIVE_ADDRESS,

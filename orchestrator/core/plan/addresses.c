@@ -302,8 +302,10 @@ enum action plan_stray_address(const struct core *core, int32_t service, struct 
         if (v->phase == VIP_FREE ? !belongs || !vip_address_is_free(core, v)
                                  : !has_holder(v) || (v->holder == node && belongs))
             continue;
-        if (!decide_is_automatic(core, service, NULL, &(struct decision){.wake_ms = NEVER_MS}))
-            break;
+        struct decision unused = {.wake_ms = NEVER_MS};
+        if (!(v->phase == VIP_FREE ? decide_is_allowed : decide_is_automatic)(core, service, NULL,
+                                                                              &unused))
+            continue;
         *vip = i;
         d->target = s->active;
         return v->phase == VIP_FREE ? ACTION_GIVE_ADDRESS : ACTION_TAKE_ADDRESS;

@@ -72,6 +72,7 @@ static bool lacks_base(struct wish *w)
     for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
         struct missing missing = order_find_missing(w->core, i, NONE, w->d);
         bool is_harmed = i == w->service || (core_service(w->core, i)->active != NONE &&
+                                             w->target != service_of(w)->active &&
                                              cause_urgency(w->rule) != MOVE_FAILURE);
         if (missing.service == NONE || missing.is_coming || !is_harmed ||
             !service_has_stop(core_service(w->core, i)) ||

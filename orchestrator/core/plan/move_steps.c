@@ -142,10 +142,10 @@ static bool is_blocked(const struct move *m)
 /* Returns whether it waits for its dependants, or abandons its goal because of them. */
 static bool await_users(struct move *m)
 {
-    if (order_find_active_user(m->core, m->service) == NONE)
+    if (!m->s->has_users)
         return false;
     if (!is_blocked(m))
-        return true;
+        return order_find_active_user(m->core, m->service) != NONE;
     return !holds_ignore_users(m->s, m->goal.rule) && abandon(m);
 }
 

@@ -408,12 +408,42 @@ int64_t order_retry_ms(const struct core *core, const struct service *s)
            unconfirmed_stop_delay_ms(core, core_member(core, s->active), first_ms);
 }
 
+static bool explain_unreachable(const struct service *s, const struct node *node,
+                                struct rule_trace *trace, struct decision *d)
+{
+    rule_decide(d, trace, RULE_STOP_FAILED,
+                "%s has to stop first, but %s is unreachable; if that is off, run 'ephorctl "
+                "fence %s --done'",
+                service_name(s), node->name, node->name);
+    return true;
+}
+
+/* A primary without standbys acknowledges no write, but it still uses what it requires. Only an
+ * outage beneath it is worth overlooking that. */
+static int32_t find_detached(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
+    for (int32_t i = s->member_first;
+         r != NULL && r->detach_timeout_ms > 0 && s->fencing != FENCING_LEASE &&
+         i < s->member_first + s->member_count;
+         i++)
+        if (core_member_more(core, core_member(core, i))->unconfirmed_stop_ms != 0 &&
+            node_standing(core_node_of(core, i)) == STANDING_LOST)
+            return i;
+    return NONE;
+}
+
 static bool is_stuck(const struct core *core, int32_t service, struct stop_terms terms,
                      struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
     struct decision unused = {.wake_ms = NEVER_MS};
     char wait[32];
+    int32_t detached =
+        terms.may_fence_any || terms.outage_ms != 0 ? NONE : find_detached(core, service);
+    if (detached != NONE)
+        return explain_unreachable(s, core_node_of(core, detached), trace, d);
     if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service) ||
         s->fencing == FENCING_NONE || ledger_instance_of(core, s->active)->is_declared)
         return false;
@@ -424,11 +454,7 @@ static bool is_stuck(const struct core *core, int32_t service, struct stop_terms
         return false;
     if (node_is_unreachable(node)) {
         rule_wake(d, unused.wake_ms);
-        rule_decide(d, trace, RULE_STOP_FAILED,
-                    "%s has to stop first, but %s is unreachable; if that is off, run 'ephorctl "
-                    "fence %s --done'",
-                    service_name(s), node->name, node->name);
-        return true;
+        return explain_unreachable(s, node, trace, d);
     }
     bool has_just_failed = ledger_has_failed_stop(s) && ledger_move_command(s).id > terms.index;
     bool has_failed = terms.backs_off && core_member_more(core, m)->failed_stops > 0 &&

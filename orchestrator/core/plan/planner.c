@@ -124,6 +124,13 @@ static enum action plan_upkeep(const struct core *core, int32_t service, struct 
                                int32_t *vip)
 {
     const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct decision fence;
+        if (fence_is_due(core, i, &fence)) {
+            *d = fence;
+            return ACTION_SWITCH_OFF;
+        }
+    }
     if (s->is_spread || s->active == NONE || ledger_progress(s) < GOAL_SERVING)
         return ACTION_NONE;
     if (!ledger_is_moving(s) && (d->rule == RULE_HEALTHY || d->rule == RULE_FAILBACK_MANUAL) &&

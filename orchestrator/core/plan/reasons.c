@@ -327,43 +327,25 @@ static bool has_expired(struct look *l)
     return want(l, find_other(l), why);
 }
 
-static bool has_sign_of_life(const struct core *core, int32_t check)
-{
-    for (int32_t i = check; i != NONE; i = core_check(core, i)->next) {
-        const struct check *c = core_check(core, i);
-        if (!c->runs_on_node && !c->asks_fence && c->is_known && check_vote(c) <= STATE_WARNING)
-            return true;
-    }
-    return false;
-}
-
-/* Rule 19 for a service whose checks need SSH, and that has no lease to tell. Its node counts as
- * down if no controller reaches it and nothing else there answers any check. */
-static bool is_silent(struct look *l)
+/* Rule 19 for a service whose checks need SSH, and whose node has no lease that would expire. */
+static bool is_silent(struct look *l, bool has_lease)
 {
     const struct node *node = node_of(l);
     int64_t due_ms = node->reach_since_ms + SILENT_MS;
-    if (!node_is_unreachable(node) || active_of(l)->verdict != STATE_UNKNOWN ||
-        l->s->run != RUN_ACTIVE || node->keeping == KEEPING_YES ||
-        has_sign_of_life(l->core, node->checks))
+    if (!node->is_silent || !node_is_unreachable(node) || node->keeping == KEEPING_YES ||
+        (has_lease && node->keeping == KEEPING_UNSEEN) || active_of(l)->verdict != STATE_UNKNOWN ||
+        find_other(l) == NONE)
         return false;
-    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
-        if (node->reach_by[i] == REACH_UP)
-            return false;
-    for (int32_t i = node->members; i != NONE; i = core_member(l->core, i)->next_on_node)
-        if (has_sign_of_life(l->core, core_member(l->core, i)->checks))
-            return false;
     if (l->core->at_ms < due_ms)
         rule_wake(l->d, due_ms);
-    return l->core->at_ms >= due_ms && find_other(l) != NONE &&
-           !decide_is_stuck(l->core, l->service);
+    return l->core->at_ms >= due_ms;
 }
 
 static bool is_lost(struct look *l)
 {
     bool has_lease = l->s->vips != NONE || role_lease_of(l->core, l->s) != NULL;
     return (address_loss_is_certain(l->core, l->service, l->trace, l->d) ||
-            (!has_lease && is_silent(l))) &&
+            is_silent(l, has_lease)) &&
            fail_over(l, has_lease ? _("its addresses expired with their leases")
                                   : _("its node is down"));
 }
@@ -413,8 +395,12 @@ static bool is_read_only(struct look *l)
 
 static bool has_lost_role(struct look *l)
 {
-    return works(l) && probe_has_lost_role(l->core, l->s->active) && node_is_reached(node_of(l)) &&
-           want(l, l->s->active, _("its node has restarted"));
+    if (!works(l) || !probe_has_lost_role(l->core, l->s->active) || !node_is_reached(node_of(l)))
+        return false;
+    /* The end of its lease would stop a member that has booted as a master. */
+    if (role_lease_of(l->core, l->s) != NULL)
+        l->wish.rule = RULE_ROLE_LEASE;
+    return want(l, l->s->active, _("its node has restarted"));
 }
 
 /* A restart comes first, and what holds that may hold the move as well. */

@@ -104,6 +104,20 @@ static bool waits_for_vip(const struct core *core, int32_t node, const struct se
     return false;
 }
 
+/* ONE-PRIMARY: its agent reports a second active instance, whose stop has failed. Checks alone are
+ * no reason to switch a node off, because they may pass without the service. */
+static bool is_second(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct member_more *more = core_member_more(core, m);
+    return core->rules >= RULES_PLANNER && more->failed_stops > 0 &&
+           more->probe.instance == INSTANCE_FOUND && more->probe.monitor == MONITOR_AGENT &&
+           s->fencing != FENCING_NONE && s->active != NONE && s->active != member &&
+           !ledger_is_moving(s) && core_node(core, m->node)->fence_timeout_ms > 0 &&
+           !node_is_off(core_node(core, m->node));
+}
+
 static bool waits_for_service(const struct core *core, int32_t node, int32_t member,
                               struct fence_wish *wish)
 {
@@ -111,7 +125,7 @@ static bool waits_for_service(const struct core *core, int32_t node, int32_t mem
     wish->service = core_member(core, member)->service;
     wish->is_spared = is_spared(core, node, s);
     wish->may_wait = wish->is_spared || may_be_spared(s);
-    if (ledger_awaited(s) != COMMAND_FENCE || s->from != member)
+    if ((ledger_awaited(s) != COMMAND_FENCE || s->from != member) && !is_second(core, member))
         return waits_for_vip(core, node, s, wish);
     wish->since_ms = s->since_ms;
     text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
@@ -335,7 +349,7 @@ static void fence_set(struct node *node, enum fence fence, int64_t at_ms)
     node->fence_rule = RULE_NONE;
 }
 
-static void begin(struct core *core, int32_t i, const struct decision *d, struct effects *effects)
+void fence_begin(struct core *core, int32_t i, const struct decision *d, struct effects *effects)
 {
     struct node *node = core_node(core, i);
     if (node->fence_author[0] == '\0' && !is_paid(node))
@@ -413,7 +427,25 @@ static bool may_any_be_wanted(const struct core *core)
     for (int32_t i = 0; (i = stale_next_busy(core, i)) != NONE; i++)
         if (ledger_awaited(core_service(core, i)) == COMMAND_FENCE)
             return true;
+    for (int32_t i = 0; (i = stale_next_critical(core, i)) != NONE; i++)
+        for (int32_t m = 0; m < core_service(core, i)->member_count; m++)
+            if (is_second(core, core_service(core, i)->member_first + m))
+                return true;
     return false;
+}
+
+bool fence_is_due(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    struct fence_wish wish;
+    if (node->fence_timeout_ms == 0 || node_is_condemned(node) ||
+        !waits_for_service(core, m->node, member, &wish) ||
+        !fence_is_wanted(core, m->node, &wish) || wish.service != m->service)
+        return false;
+    fence_decide(core, m->node, NULL, d);
+    d->target = member;
+    return d->acts;
 }
 
 static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct effects *effects)
@@ -431,8 +463,12 @@ static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct eff
             return false;
         }
         fence_decide(core, i, NULL, &d);
+        if (d.acts && wish.service != NONE && core->rules >= RULES_PLANNER) {
+            stale_replan(core, wish.service); /* The planner may see that it is needless by now. */
+            return false;
+        }
         if (d.acts)
-            begin(core, i, &d, effects);
+            fence_begin(core, i, &d, effects);
         else
             report_hold(node, &d, effects);
         if (!d.acts)

@@ -36,6 +36,13 @@ int32_t fence_awaited(const struct core *core, int32_t service);
 void fence_decide(const struct core *core, int32_t node, struct rule_trace *trace,
                   struct decision *decision);
 
+/* Should the node of this member be switched off for its service now? That is a step of the
+ * planner.
+ */
+bool fence_is_due(const struct core *core, int32_t member, struct decision *decision);
+void fence_begin(struct core *core, int32_t node, const struct decision *decision,
+                 struct effects *effects);
+
 /* Every node as far as it goes. True if one did. */
 bool fence_settle(struct core *core, struct effects *effects);
 

@@ -101,7 +101,9 @@ static enum instance_state judge_by_checks(const struct core *core, int32_t memb
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     enum instance_state known = (enum instance_state)probe_of(core, member)->instance;
-    bool is_first = s->active == NONE && (known == INSTANCE_UNPROBED || known == INSTANCE_POSSIBLE);
+    bool is_first =
+        s->active == NONE && (known == INSTANCE_UNPROBED || known == INSTANCE_POSSIBLE ||
+                              (known == INSTANCE_FOUND && core->rules >= RULES_PLANNER));
     if (signs == SIGNS_PASS)
         return known == INSTANCE_MANAGED ? known : INSTANCE_FOUND;
     if (signs == SIGNS_AWAITED &&
@@ -207,6 +209,12 @@ void probe_outcome(struct core *core, const struct fact *f, struct effects *effe
     end_probe(core, member, "", effects);
 }
 
+static bool is_promoted_again(const struct core *core, const struct service *s)
+{
+    return ledger_is_moving(s) &&
+           (core->rules < RULES_PLANNER || ledger_progress(s) >= GOAL_STARTING);
+}
+
 static void review_member(struct core *core, int32_t member, struct effects *effects)
 {
     const struct member *m = core_member(core, member);
@@ -214,8 +222,8 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     struct member_probe *p = change(core, member);
     p->has_booted &= s->active == member && p->instance != INSTANCE_FOUND;
     bool is_managed = s->active == member && !s->is_observed && !p->has_booted;
-    if (is_managed &&
-        (p->instance != INSTANCE_ABSENT || (p->monitor == MONITOR_NONE && ledger_is_moving(s))))
+    if (is_managed && (p->instance != INSTANCE_ABSENT ||
+                       (p->monitor == MONITOR_NONE && is_promoted_again(core, s))))
         set_instance(core, member, INSTANCE_MANAGED, effects);
     p->was_down &= !is_managed;
     if (is_managed || ledger_running(m) == COMMAND_STOP ||

@@ -313,12 +313,22 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
     return true;
 }
 
+/* No other member could be promoted next to it. Its followers can then ask for a move. */
+static bool already_leads(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct replication *r = replication_of(core, service);
+    return core->rules >= RULES_PLANNER && r != NULL &&
+           core_service(core, service)->active == NONE &&
+           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
+}
+
 bool core_is_fit(const struct core *core, int32_t member, char *reason)
 {
     if (reason != NULL)
         reason[0] = '\0';
     return stands_alone(core, member, reason) && fit_has_room(core, member, reason) &&
-           can_come_along(core, member, reason);
+           (already_leads(core, member) || can_come_along(core, member, reason));
 }
 
 bool fit_can_return(const struct core *core, int32_t member)

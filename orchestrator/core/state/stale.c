@@ -101,6 +101,11 @@ bool stale_is_unplanned(const struct core *core, int32_t service)
     return core->rules >= RULES_PLANNER && has_mark(core, MARK_UNPLANNED, service);
 }
 
+void stale_replan(struct core *core, int32_t service)
+{
+    set_mark(core, MARK_UNPLANNED, service, true);
+}
+
 bool stale_has(const struct core *core, int32_t service)
 {
     return has_mark(core, MARK_STALE, service);

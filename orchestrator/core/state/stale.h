@@ -42,6 +42,7 @@ bool stale_has(const struct core *core, int32_t service);
 /* A service is unplanned from each time that it becomes stale, and from its time to be looked at
  * again, until the planner has found no step for it. No rule of the state machine may read these
  * marks, because only the leader clears them. */
+void stale_replan(struct core *core, int32_t service);
 void stale_find_unplanned(struct core *core);
 int32_t stale_next_unplanned(const struct core *core, int32_t service);
 bool stale_is_unplanned(const struct core *core, int32_t service);

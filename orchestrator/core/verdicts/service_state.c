@@ -23,6 +23,15 @@ static bool is_unmeasured(const struct core *core, const struct service *s)
     return s->member_count > 0;
 }
 
+/* Ephor has not started this instance, and has not given it any address. */
+static bool may_serve(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return core->rules < RULES_PLANNER ||
+           (m->verdict != STATE_CRITICAL && !core_node(core, m->node)->is_silent &&
+            (core_service(core, m->service)->vips == NONE || probe_of(core, member)->has_address));
+}
+
 /* A service without an active member may be serving its clients until Ephor has looked. */
 static bool is_unexplored(const struct core *core, int32_t service)
 {
@@ -36,7 +45,7 @@ static bool is_unexplored(const struct core *core, int32_t service)
         return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (probe_applies(core, service) && (s->rule == RULE_ORDERED || s->rule == RULE_TOGETHER) &&
-            (probe_of(core, i)->instance == INSTANCE_FOUND ||
+            ((probe_of(core, i)->instance == INSTANCE_FOUND && may_serve(core, i)) ||
              (probe_of(core, i)->instance == INSTANCE_UNPROBED &&
               !node_is_unreachable(core_node_of(core, i)))))
             return true;
@@ -48,6 +57,8 @@ static bool awaits_primary(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     enum command_kind awaited = ledger_awaited(s);
+    if (core->rules >= RULES_PLANNER && awaited == COMMAND_CLEAR)
+        awaited = COMMAND_STOP;
     return core->rules >= RULES_ISOLATION && s->verdict == STATE_CRITICAL &&
            replication_of(core, service) != NULL &&
            (awaited == COMMAND_STOP || awaited == COMMAND_RELEASE || awaited == COMMAND_COMPARE ||
@@ -103,6 +114,10 @@ enum state service_state_judge(const struct core *core, int32_t service)
         return judge_spread(core, service);
     if (s->active == NONE)
         return is_unexplored(core, service) ? STATE_UNKNOWN : STATE_CRITICAL;
+    if (core->rules >= RULES_PLANNER &&
+        (ledger_has_failed_start(s) ||
+         (!ledger_is_moving(s) && probe_has_lost_role(core, s->active))))
+        return STATE_CRITICAL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (s->run == RUN_EVERYWHERE && election_member_state(core, i) == STATE_CRITICAL)
             state = STATE_WARNING;

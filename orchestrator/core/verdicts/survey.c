@@ -211,8 +211,8 @@ static void count_lost_checks(struct core *core, const struct check *check, int3
 {
     const struct answers *answers = &check->answers;
     uint32_t asked = answers->known & ~(uint32_t)(answers->name | answers->local);
-    if (check->scope == SCOPE_VIP)
-        return;
+    if (check->scope == SCOPE_VIP || (check->asks_fence && core->rules >= RULES_PLANNER))
+        return; /* A fence device also answers for a node that is dead. */
     if (check->is_quiet)
         asked = SEAT_BIT(CONTROLLERS_MAX + 1) - 1;
     struct node *node = core_node(core, survey_node(core, check));

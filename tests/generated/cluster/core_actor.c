@@ -269,6 +269,14 @@ static int64_t wait_for_node(struct core_cluster *c, struct job *job)
     return GEN_NEVER;
 }
 
+static void end_with_status(struct job *job, int status)
+{
+    end(job, status == 0 ? RESULT_DONE : RESULT_FAILED,
+        status == 0     ? ""
+        : status == 124 ? "exit 124"
+                        : "exit 1");
+}
+
 static void finish(struct core_cluster *c, struct job *job)
 {
     int32_t node = job->order.node;
@@ -278,10 +286,8 @@ static void finish(struct core_cluster *c, struct job *job)
         end(job, job->result, "as it says");
     else if (job->boots != c->w->boots[node] || gen_has(c->w->now.machines[node], ON_POWER))
         end(job, RESULT_UNKNOWN, "the node was restarted");
-    else if (gen_command_end(c->w, job->service, node) == 0)
-        end(job, RESULT_DONE, "");
     else
-        end(job, RESULT_FAILED, "exit 1");
+        end_with_status(job, gen_command_end(c->w, job->service, node));
 }
 
 /* A holder that is reachable again without its address has lost it. */
