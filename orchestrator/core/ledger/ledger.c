@@ -223,6 +223,8 @@ void ledger_note_boot(struct core *core, int32_t member)
     if (m->has_more && !ledger_is_busy(m))
         core_change_member(core, m)->instance = (struct member_instance){0};
     struct service *s = core_service(core, m->service);
+    if (s->has_users)
+        core_change_member(core, m)->instance.booted_ms = core->at_ms;
     if (s->is_stop_failed && s->active == member) {
         s->is_stop_failed = false;
         core_change_member(core, m)->failed_stops = 0;

@@ -201,8 +201,12 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     bool is_adopted = ledger_was_moved_by(s, RULE_IN_PLACE) && node->former_boot == 0;
+    int64_t booted_ms = ledger_instance_of(core, member)->booted_ms;
     if (!m->is_known)
         return core->leads_ms + PLACING_MS;
+    if (m->since_ms < booted_ms && probe_of(core, member)->monitor != MONITOR_AGENT &&
+        replication_of(core, m->service) == NULL)
+        return booted_ms + JUDGED_MAX_MS;
     if (is_adopted || s->since_ms >= node->reach_since_ms)
         return 0;
     if (m->verdict == STATE_UNKNOWN)

@@ -182,6 +182,14 @@ static bool has_no_place(struct look *l)
 
 /* ---------------------------------------------------------------- groups */
 
+/* A further try would look like a recovery, and begin the wait of rule 35 again. */
+static bool has_given_up(const struct look *l, int32_t place)
+{
+    int64_t until_ms = core_member_more(l->core, core_member(l->core, place))->avoid_until_ms;
+    return l->head->rule == RULE_SITE_WAIT &&
+           until_ms + service_settings(l->head)->site_wait_ms > l->core->at_ms;
+}
+
 /* What an operator has done with the head also goes for the follower. A head that has returned to a
  * node in maintenance takes its followers along. */
 static bool is_away_from_head(struct look *l)
@@ -199,8 +207,9 @@ static bool is_away_from_head(struct look *l)
         rule_pass(l->trace, RULE_TOGETHER, "it is where %s is", service_name(l->head));
         return false;
     }
-    text_copy(reason, sizeof(reason), _("it has no member there"));
-    if (place == NONE ||
+    text_copy(reason, sizeof(reason),
+              place == NONE ? _("it has no member there") : _("it could not be started again"));
+    if (place == NONE || has_given_up(l, place) ||
         (!core_is_fit(l->core, place, reason) &&
          !(ledger_was_moved_by(l->head, RULE_TOGETHER) && fit_can_return(l->core, place)))) {
         rule_decide(l->d, l->trace, RULE_NO_CANDIDATE,
@@ -221,7 +230,7 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (place == NONE)
         return _("it has no member there");
     const struct member *m = core_member(l->core, place);
-    if (core_member_more(l->core, m)->avoid_until_ms > l->core->at_ms)
+    if (core_member_more(l->core, m)->avoid_until_ms > l->core->at_ms || has_given_up(l, place))
         return _("it could not be started again");
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
         !decide_can_restart(l->core, place))

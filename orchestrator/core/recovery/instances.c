@@ -222,9 +222,9 @@ void instances_note_placement(struct core *core, int32_t service, struct effects
 bool instances_is_heir(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    if (instance_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE || s->is_tied ||
-        ledger_has_failed_stop(s) || ledger_is_moving(s) || s->active == NONE ||
-        s->active == member)
+    if (instance_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE ||
+        (s->is_tied && core->rules < RULES_PLANNER) || ledger_has_failed_stop(s) ||
+        ledger_is_moving(s) || s->active == NONE || s->active == member)
         return false;
     const struct member *active = core_member(core, s->active);
     return active->verdict == STATE_CRITICAL && !ledger_is_busy(active) &&

@@ -93,17 +93,24 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
     note_change(core, member);
 }
 
-/* A failing check is no proof before the first start: it may be mistyped, or the instance may hang.
- * Later it is enough, because a needless stop could harm the active member. */
+static bool serves(const struct core *core, const struct service *s)
+{
+    return s->active != NONE && ledger_progress(s) >= GOAL_STARTING &&
+           core_member(core, s->active)->verdict != STATE_CRITICAL;
+}
+
+/* A failing check is no proof before a start: it may be mistyped, or the instance may hang or lack
+ * another service. Otherwise it is enough, because a needless stop could harm the active member. */
 static enum instance_state judge_by_checks(const struct core *core, int32_t member,
                                            enum signs signs)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     enum instance_state known = (enum instance_state)probe_of(core, member)->instance;
-    bool is_first =
-        s->active == NONE && (known == INSTANCE_UNPROBED || known == INSTANCE_POSSIBLE ||
-                              (known == INSTANCE_FOUND && core->rules >= RULES_PLANNER));
+    bool is_unsure = known == INSTANCE_UNPROBED || known == INSTANCE_POSSIBLE;
+    bool is_first = core->rules < RULES_PLANNER
+                        ? s->active == NONE && is_unsure
+                        : !serves(core, s) && (is_unsure || known == INSTANCE_FOUND);
     if (signs == SIGNS_PASS)
         return known == INSTANCE_MANAGED ? known : INSTANCE_FOUND;
     if (signs == SIGNS_AWAITED &&
@@ -329,6 +336,8 @@ void probe_note_start(struct core *core, int32_t member)
 {
     if (probe_of(core, member)->has_booted)
         change(core, member)->has_booted = false;
+    if (ledger_instance_of(core, member)->booted_ms != 0)
+        core_change_member(core, core_member(core, member))->instance.booted_ms = 0;
 }
 
 void probe_note_address(struct core *core, int32_t member, bool has_address)

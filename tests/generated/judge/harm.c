@@ -88,10 +88,21 @@ static bool is_attended(const struct gen_world *w, int32_t node)
     return c->quorum != 0 && (c->quorum & ~reaching) == 0;
 }
 
+/* Nothing but SSH could show that such a node is alive. */
+static bool has_only_monitors(const struct gen_installation *in, int32_t node)
+{
+    FOR_EACH_BIT (s, gen_services(in))
+        if (gen_has(in->services[s].members, node) && !gen_is(&in->services[s], TRAIT_MONITOR_ONLY))
+            return false;
+    return !gen_uses(in, FEATURE_PING);
+}
+
 static bool is_cut_off(const struct gen_world *w, int32_t node)
 {
     const struct gen_conditions *c = &w->lasting;
     int32_t count = 0;
+    if (gen_has(c->machines[node], ON_SSH) && has_only_monitors(&w->in, node))
+        return true;
     for (int32_t i = 0; i < w->in.controllers; i++)
         count += !gen_has(c->links[gen_machine_of(&w->in, i)], node) || gen_has(c->blind[i], node);
     return 2 * count >= w->in.controllers && gen_has(c->open, node) &&

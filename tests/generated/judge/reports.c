@@ -24,12 +24,15 @@ static bool is_unseen(const struct gen_judge *j, int32_t s)
            (gen_is(service, TRAIT_ADDRESS) && gen_is(service, TRAIT_SPREAD));
 }
 
-/* Ephor counts a service as down without those that it requires, whether or not it needs them. */
+/* Ephor counts a service as down without those that it requires, whether or not it needs them. A
+ * follower without an address is where its head is, although its other members work, too. */
 static bool has_its_base(const struct gen_judge *j, int32_t s)
 {
     FOR_EACH_BIT (other, j->records[s].required) {
         int32_t place = gen_place(j->w, other);
+        int32_t head = j->w->in.services[other].together;
         if (!j->records[other].is_served || gen_may_lack_place(j, other) ||
+            (place == GEN_NONE && head != GEN_NONE && !j->records[head].is_served) ||
             (place != GEN_NONE && j->w->instances[other][place].is_self_started))
             return false;
     }
