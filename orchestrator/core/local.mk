@@ -1,6 +1,7 @@
 # Floor 1: the brain. Pure: no I/O, no clock, no allocation in a step.
 noinst_LIBRARIES += libcore.a
-libcore_a_SOURCES = \
+libcore_a_SOURCES = $(CORE_SOURCES)
+CORE_SOURCES = \
 	orchestrator/core/core.c orchestrator/core/core.h \
 	orchestrator/core/effects.h \
 	orchestrator/core/fact.h \

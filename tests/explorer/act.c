@@ -46,11 +46,14 @@ static void feed(struct system sys, const struct fact *fact, struct effects *eff
 {
     struct core *core = sys.core;
     uint64_t restarts[WORLD_SERVICES * WORLD_NODES];
+    bool were_clearing[WORLD_SERVICES * WORLD_NODES] = {false};
     uint8_t phases[WORLD_SERVICES];
     for (int32_t i = 0; i < core_service_count(core); i++)
         phases[i] = core_service(core, i)->phase;
-    for (int32_t i = 0; i < core_member_count(core); i++)
+    for (int32_t i = 0; i < core_member_count(core); i++) {
         restarts[i] = core_member_more(core, core_member(core, i))->order;
+        were_clearing[i] = core_member(core, i)->step == STEP_CLEARING;
+    }
     effects->diagnoser = &journal_diagnoser;
     core_step(core, fact, effects);
     for (int32_t i = 0; i < core_service_count(core); i++) {
@@ -67,6 +70,10 @@ static void feed(struct system sys, const struct fact *fact, struct effects *eff
             core_member(core, i)->step != STEP_REJOINING &&
             core_member(core, i)->step != STEP_DETACHING)
             spend(&sys.world->restarts[i], core->at_ms);
+    for (int32_t i = 0; i < core_member_count(core); i++) /* It was abandoned before its command. */
+        if (were_clearing[i] && core_member(core, i)->step == STEP_IDLE &&
+            sys.world->restarts[i].count > 0)
+            sys.world->restarts[i].count--;
 }
 
 /* ---------------------------------------------------------------- facts */

@@ -6,7 +6,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/past/restart_order.h"
+#include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -67,15 +67,30 @@ static void spent_form(struct spent *spent, int64_t now_ms, int64_t window_ms)
  * service may go back. */
 static uint8_t cause_form(const struct service *s)
 {
-    if (s->cause == RULE_OPERATOR && (s->phase != PHASE_STEADY || s->is_tied))
-        return RULE_OPERATOR;
-    if (restart_order_is_suspended(s))
-        return RULE_RESTART_FIRST;
+    if (s->is_tied || (s->cause == RULE_OPERATOR && s->phase != PHASE_STEADY))
+        return s->cause;
     if (s->phase == PHASE_STEADY)
         return RULE_NONE;
-    if (s->cause == RULE_DENIED || s->cause == RULE_ORDERED)
+    if (s->cause == RULE_DENIED)
         return RULE_DENIED;
-    return s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH ? RULE_MOVE : RULE_NONE;
+    return s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH ? s->cause : RULE_NONE;
+}
+
+/* The planner compares when the steps of tied services have begun, so those keep their order. */
+static void rename_in_order(const struct core *core, struct names *names)
+{
+    for (uint64_t last = 0, next = 0; next != UINT64_MAX; last = next) {
+        rename_order(names, last);
+        next = UINT64_MAX;
+        for (int32_t i = 0; i < core_member_count(core); i++) {
+            const struct member *m = core_member(core, i);
+            const struct service *s = core_service(core, m->service);
+            const uint64_t ids[] = {s->order,
+                                    m->step == STEP_IDLE ? 0 : core_member_more(core, m)->order};
+            for (int k = 0; k < 2 && s->is_tied; k++)
+                next = ids[k] > last && ids[k] < next ? ids[k] : next;
+        }
+    }
 }
 
 static void more_form(struct service_more *more, const struct service *s, int64_t now_ms,
@@ -84,6 +99,8 @@ static void more_form(struct service_more *more, const struct service *s, int64_
     memset(&more->onset, 0, sizeof(more->onset));
     const struct service_settings *settings = service_settings(s);
     int64_t span_ms = s->is_stop_failed ? STOP_AGAIN_MS << (FAILED_STOPS_MAX - 1) : STOP_AGAIN_MS;
+    if (s->is_tied)
+        span_ms = (int64_t)RETRY_FOR_OTHERS_MS << (FAILED_STOPS_MAX - 1);
     more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, span_ms, 0);
     budget_form(&more->moves, now_ms, settings->moves_window_ms);
     budget_form(&more->lapses, now_ms, STRETCH_MS);
@@ -98,9 +115,13 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
 {
     bool has_command = s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING ||
                        s->phase == PHASE_PREPARING || s->phase == PHASE_COMPARING;
-    s->since_ms = s->phase == PHASE_FENCING || s->phase == PHASE_ISOLATING ||
-                          s->phase == PHASE_ARMING || s->phase == PHASE_COMPARING
-                      ? past(s->since_ms, now_ms, FENCE_SPAN_MS, 1)
+    bool is_avoided = s->phase != PHASE_STEADY && s->target != NONE &&
+                      core_member_more(core, core_member(core, s->target))->avoid_until_ms > now_ms;
+    s->since_ms = is_avoided ? past(s->since_ms, now_ms, AVOID_MS, WORLD_START_MS - AVOID_MS)
+                  : s->phase == PHASE_FENCING || s->phase == PHASE_ISOLATING ||
+                          s->phase == PHASE_ARMING || s->phase == PHASE_COMPARING ||
+                          s->phase == PHASE_STOPPING || s->is_tied
+                      ? past(s->since_ms, now_ms, FENCE_SPAN_MS, WORLD_START_MS - FENCE_SPAN_MS)
                       : 0;
     s->back_ms = 0;
     s->state_since_ms = WORLD_START_MS; /* For rule 41, each outage has just begun. */
@@ -110,14 +131,15 @@ static void service_form(struct core *core, struct service *s, int64_t now_ms, s
     bool has_waited = s->rule != RULE_NONE && s->rule != RULE_WAITING;
     s->rule = s->is_needed && has_waited ? RULE_PLACE : RULE_NONE;
     s->cause = cause_form(s);
-    s->order = has_command ? rename_order(names, s->order) : 0;
+    s->order = has_command || s->is_tied || s->is_stop_failed ? rename_order(names, s->order) : 0;
     s->deadline_ms = future(s->deadline_ms, now_ms);
+    s->plan_ms = future(s->plan_ms, now_ms);
     s->wake_ms = s->phase == PHASE_STEADY || s->fencing == FENCING_LEASE
                      ? future(s->wake_ms, now_ms)
                      : NEVER_MS;
     if (s->phase == PHASE_STEADY) {
         s->target = NONE;
-        if (!s->is_stop_failed && !restart_order_is_suspended(s))
+        if (!s->is_stop_failed && !s->is_tied)
             s->from = NONE;
     }
     if (s->has_more)
@@ -145,7 +167,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
     m->told = STATE_OK;
     m->was_down &= service_settings(s)->flaps_max > 0 || s->run == RUN_EVERYWHERE;
     m->wake_ms = future(m->wake_ms, now_ms);
-    m->rule = RULE_NONE;
+    m->rule = m->step == STEP_CLEARING ? m->rule : RULE_NONE;
     if (m->has_more) {
         struct member_more *more = core_change_member(core, m);
         memset(&more->onset, 0, sizeof(more->onset));
@@ -296,6 +318,7 @@ void canonical_form(struct system sys, const struct plan *plan)
     struct service *s = core_service(core, 0);
     int64_t now_ms = core->at_ms;
     struct names names = {.count = 0};
+    rename_in_order(core, &names);
     if (plan->fencing == FENCING_LEASE)
         role_form(core, core_vip(core, 0), &names);
     for (int32_t i = 0; i < core_vip_count(core); i++)
@@ -328,7 +351,8 @@ void canonical_form(struct system sys, const struct plan *plan)
     for (int32_t i = 0; i < core_node_count(core); i++)
         core_node(core, i)->commands = 0;
     core->commands = 0;
-    core->due_ms = 0; /* times are others now */
+    core->directed_index = 0;
+    core->due_ms = core->plan_due_ms = 0; /* times are others now */
     core->is_many_stale = true;
     core->moves = 0;
 }

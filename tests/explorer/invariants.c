@@ -5,6 +5,8 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 
 #include <stdarg.h>
@@ -186,6 +188,15 @@ static bool isolation_has_end(const struct core *core, const struct service *s)
            (s->fencing == FENCING_LEASE && core_vip(core, 0)->phase == VIP_RELEASING);
 }
 
+/* A wait for another service has no deadline, so that one has to be under way, or something due. */
+static bool waits_for_others(const struct core *core, const struct service *s)
+{
+    for (int32_t i = 0; i < core_service_count(core) && s->is_tied; i++)
+        if (core_service(core, i) != s && activity_is_open(core, core_service(core, i)))
+            return true;
+    return s->is_tied && core_next_deadline(core) != NEVER_MS;
+}
+
 /* What a phase without a deadline waits for. */
 static bool has_end(const struct core *core, const struct service *s)
 {
@@ -200,7 +211,7 @@ static bool has_end(const struct core *core, const struct service *s)
             return true;
     if (s->phase == PHASE_RELEASING && unconfirmed_stop_comes_first(core, s))
         return true;
-    return s->phase == PHASE_STEADY || s->deadline_ms != NEVER_MS;
+    return s->phase == PHASE_STEADY || s->deadline_ms != NEVER_MS || waits_for_others(core, s);
 }
 
 static void check_service_resume(const struct core *core, const struct service *s,
@@ -244,7 +255,8 @@ static void check_resume(struct system now, const struct plan *plan, struct viol
         check_fence_resume(core, i, &owed, violation);
     for (int32_t i = 0; i < core_member_count(core); i++) {
         const struct member *m = core_member(core, i);
-        if (m->step != STEP_IDLE && m->wake_ms == NEVER_MS)
+        if (m->step != STEP_IDLE && m->wake_ms == NEVER_MS &&
+            (m->step != STEP_CLEARING || !waits_for_others(core, core_service(core, m->service))))
             violate(violation, "RESUME", "the restart on n%d has no end", m->node + 1);
         bool is_started = core_service(core, m->service)->run == RUN_ACTIVE;
         if (m->step == STEP_STOPPING && !is_fenced(core, m->node) &&
@@ -354,9 +366,9 @@ static void check_move(struct system before, struct system now, int32_t service,
         violate(violation, "QUORUM-ACTS", "moved from n%d without an agreed verdict", node + 1);
     if (is_move && s->cause == RULE_OUT_OF_REACH && core_node(now.core, node)->reach != REACH_DOWN)
         violate(violation, "QUORUM-ACTS", "moved from n%d, which is in reach", node + 1);
-    bool ends_restart =
-        s->cause == RULE_ORDERED && core_service(before.core, service)->cause == RULE_RESTART_FIRST;
-    if (is_move && s->cause != RULE_OPERATOR && s->cause != RULE_TOGETHER && !ends_restart &&
+    /* It only makes way for a move or restart of the other service. */
+    bool makes_way = s->cause == RULE_ORDERED && s->target == s->from;
+    if (is_move && s->cause != RULE_OPERATOR && s->cause != RULE_TOGETHER && !makes_way &&
         !acts_by_itself(now.core))
         violate(violation, "QUORUM-ACTS", "moved while paused, frozen or lagging");
     if (is_move && s->cause != RULE_OPERATOR && node != NONE && world_is_frozen(now.core, node))
@@ -388,7 +400,7 @@ static void check_quorum(struct system before, struct system now, struct violati
     }
 }
 
-/* The second service requires the first. Only a stop that is impossible or late is not awaited. */
+/* The second service requires the first. Only one that an operator has frozen keeps running. */
 static void check_restart_order(struct system before, struct system now,
                                 struct violation *violation)
 {
@@ -398,10 +410,9 @@ static void check_restart_order(struct system before, struct system now,
         return;
     const struct member *old = core_member(before.core, required->active);
     const struct service *old_user = core_service(before.core, 1);
-    bool is_excused = old_user->phase == PHASE_STOPPING || old_user->is_stop_failed ||
-                      core_node_of(now.core, user->active)->reach != REACH_UP ||
-                      (old->step == STEP_CLEARING && now.core->at_ms >= old->wake_ms);
-    if (old->step != STEP_RESTARTING && !is_excused)
+    if (old->step != STEP_RESTARTING && ledger_progress(user) != GOAL_BETWEEN &&
+        !world_is_frozen(now.core, core_member(now.core, user->active)->node) &&
+        !node_is_off(core_node_of(now.core, user->active)))
         violate(violation, "ORDERED", "restarted while a service that requires it is active");
     if (old->step == STEP_RESTARTING && old_user->active == NONE)
         violate(violation, "ORDERED", "started while a service that it requires is restarted");

@@ -215,11 +215,13 @@ static bool enforce_stop(struct move *m)
 static bool stop_again(struct move *m)
 {
     if (m->goal.origin == NONE || m->goal.origin == m->goal.member || m->goal.member == NONE ||
-        !service_has_stop(m->s))
+        !service_has_stop(m->s) || core_service_more(m->core, m->s)->is_isolated)
         return false;
     const struct node *node = core_node_of(m->core, m->goal.origin);
     int64_t due_ms =
         core_member_more(m->core, core_member(m->core, m->goal.origin))->unconfirmed_stop_ms;
+    if (due_ms > m->core->at_ms)
+        rule_wake(m->d, due_ms);
     return due_ms != 0 && due_ms <= m->core->at_ms && node_takes_commands(node) &&
            take(m, ACTION_CLEAR, "");
 }

@@ -18,9 +18,6 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
 
-/* Each try interrupts the dependants that can be stopped. */
-enum { RETRY_FOR_OTHERS_MS = 60000 };
-
 int32_t order_place_of_group(const struct core *core, int32_t service)
 {
     int32_t head = ledger_goal(core_service(core, dependency_head(core, service))).member;

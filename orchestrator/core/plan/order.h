@@ -80,6 +80,9 @@ bool order_is_blocked(const struct core *core, int32_t service, struct stop_term
 /* May the stop of this service be enforced in a move from its active member, for this reason? */
 bool order_is_urgent(const struct core *core, int32_t service, int32_t target, enum rule rule);
 
+/* Each try interrupts the dependants that can be stopped. */
+enum { RETRY_FOR_OTHERS_MS = 60000 };
+
 /* Returns when the failed stop of its active member may be tried again. */
 int64_t order_retry_ms(const struct core *core, const struct service *s);
 
