@@ -16,6 +16,6 @@ expect_fault() {
     exit 1
 }
 expect_fault 8 "the new leader restarts a healthy member" --scenario late_restart --seeds 8
-expect_fault 1 "a healthy member got a command" --scenario cuts --seconds 30 --seed 1798969291150
+./whole --servers 5 --scenario cuts --seconds 30 --seed 1798969291150 || exit 1
 ./whole --servers 5 --scenario health --seeds $((17 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 30 0

@@ -283,8 +283,11 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
     const struct decision *d = &step->decision;
     struct member *m = core_member(core, d->target);
     char name[ID_SIZE];
-    if (m->step == STEP_CLEARING && m->rule == RULE_RESTART_FIRST) /* It has not taken place. */
-        budget_refund(&core_change_member(core, m)->restarts);
+    if (m->step == STEP_CLEARING && m->rule == RULE_RESTART_FIRST) { /* It has not taken place. */
+        struct member_more *more = core_change_member(core, m);
+        budget_refund(&more->restarts);
+        more->tries -= more->tries > 0;
+    }
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
         journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),
