@@ -11,6 +11,15 @@
 
 void stop_request_apply(struct core *core, const struct fact *f, struct effects *effects);
 
+/* Without a command, a stop only releases the addresses. */
+static inline bool stop_request_has_command(const struct service *s)
+{
+    return service_has_stop(s) || s->is_clone;
+}
+
+/* Does Ephor have any means to stop it? */
+bool stop_request_is_possible(const struct service *s);
+
 /* Derives is_stopped of all services from the requests and the ties. */
 void stop_request_spread(struct core *core);
 
@@ -23,8 +32,27 @@ static inline bool stop_request_excuses(const struct core *core, const struct se
     return s->is_stopped || core_service_more(core, s)->is_resting;
 }
 
-/* Has a stop failed that the request needs, or does it wait for an unreachable node? */
-bool stop_request_is_stuck(const struct core *core, const struct service *s);
+/* Has something else started this member of a stopped service, and does Ephor leave it running? */
+bool stop_request_is_defied(const struct core *core, int32_t member);
+
+/* Returns a member on which the requested stop has failed, is defied, or waits for an unreachable
+ * node, or NONE. */
+int32_t stop_request_find_stuck(const struct core *core, const struct service *s);
+
+static inline bool stop_request_is_stuck(const struct core *core, const struct service *s)
+{
+    return stop_request_find_stuck(core, s) != NONE;
+}
+
+enum stop_stage {
+    STOP_STAGE_NONE,
+    STOP_STAGE_STOPPING, /* An instance or an address is left. */
+    STOP_STAGE_STUCK,
+    STOP_STAGE_STOPPED,
+    STOP_STAGE_STARTING,
+};
+
+enum stop_stage stop_request_stage(const struct core *core, const struct service *s);
 
 /* Takes the state that the service has by its members and addresses, and returns the one to show.
  */
