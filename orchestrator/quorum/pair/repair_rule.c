@@ -37,8 +37,8 @@ static bool may_repair(const struct keeper *k, int32_t member)
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    if (repair_is_paused(k) || s->is_observed || pause_of(core, m->service) != NULL ||
-        pause_on(core, m->node, m->service) != NULL)
+    if (repair_is_paused(k) || s->is_observed || s->is_stopped ||
+        pause_of(core, m->service) != NULL || pause_on(core, m->node, m->service) != NULL)
         return false;
     if (node->in_maintenance || node_is_condemned(node))
         return false;
