@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -89,11 +90,19 @@ bool incident_lines_note(const struct core *core, int32_t service,
 {
     const struct service *s = core_service(core, service);
     struct health health = health_of_service(core, service);
+    if (s->is_stopped && last->has_incident)
+        journal_add(effects, SEVERITY_INFO, EVENT_INCIDENT, service_name(s),
+                    "is stopped on request");
+    if (stop_request_excuses(core, s))
+        return false;
     /* The present state counts too, or a second look at it would come to another result. */
     bool was_active = last->node != NONE || last->state <= STATE_WARNING ||
                       health_state(health, (enum state)s->verdict) <= STATE_WARNING;
-    if (!last->has_incident &&
-        (is_starting(core, s, was_active) || !note_beginning(core, s, health, last->node, effects)))
+    /* A start that fails after a stop on request is no first start. */
+    bool is_overdue = core->rules >= RULES_PLANNER && last->is_planned &&
+                      last->state == STATE_CRITICAL && health.serving == SERVING_NO;
+    if (!last->has_incident && ((is_starting(core, s, was_active) && !is_overdue) ||
+                                !note_beginning(core, s, health, last->node, effects)))
         return false;
     if (health.serving != SERVING_YES || is_moving(core, s) ||
         spreads_address(core, s, VIP_GRANTED))

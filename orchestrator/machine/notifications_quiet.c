@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/address_check.h"
@@ -455,6 +456,12 @@ static enum quiet quiet_service(const struct notifications *notifications, const
     enum quiet quiet = QUIET_NOT;
     if (pool_of(core, s)->vacant > 0 || election_is_split(core, s))
         return QUIET_NOT;
+    int32_t stuck = stop_request_find_stuck(core, s);
+    if (stuck != NONE) /* Maintenance explains an unreachable node, but no failed command. */
+        return node_is_unreachable(core_node_of(core, stuck))
+                   ? quiet_node(notifications, core, core_member(core, stuck)->node, wall_ms,
+                                silence)
+                   : QUIET_NOT;
     if (has_own_problem(core, i) &&
         quiet_node(notifications, core, core_member(core, s->active)->node, wall_ms, silence) ==
             QUIET_NOT)

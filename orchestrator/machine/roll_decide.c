@@ -261,7 +261,7 @@ static enum way_back way_back_of(const struct roll_view *view, const Ephor__Roll
     const uint64_t *key = roll_find_service(entry, s);
     const char *phase = core_service_phase(core, service), *name = service_name(s);
     char reason[TEXT_SIZE];
-    if (key == NULL || s->is_spread || s->is_observed || view->roll->plan->stays)
+    if (key == NULL || s->is_spread || s->is_observed || s->is_stopped || view->roll->plan->stays)
         return WAY_THERE;
     if (strcmp(phase, "steady") != 0) {
         roll_because(why, "%s is %s", name, phase);

@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/decide.h"
@@ -18,6 +19,19 @@ static const struct service *service_of(const struct core *core, int32_t member)
 {
     return core_service(core, core_member(core, member)->service);
 }
+
+/* A service that is stopped on request needs no node, and none is unhealthy without it. */
+static int32_t skip_stopped(const struct core *core, int32_t member)
+{
+    while (member != NONE &&
+           stop_request_stage(core, service_of(core, member)) == STOP_STAGE_STOPPED)
+        member = core_member(core, member)->next_on_node;
+    return member;
+}
+
+#define EACH_WANTED_MEMBER(m, core, node)                                           \
+    for (int32_t m = skip_stopped(core, core_node(core, node)->members); m != NONE; \
+         m = skip_stopped(core, core_member(core, m)->next_on_node))
 
 static bool is_bad(uint8_t state)
 {
@@ -191,7 +205,7 @@ static bool causes_outage(const struct core *core, int32_t node, char why[LINE_S
 {
     static const char hint[] = "leave the node out, or accept that with --allow-outage";
     const char *name = core_node(core, node)->name;
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         const struct service *s = service_of(core, m);
         if (roll_member_is_essential(core, m))
@@ -298,7 +312,7 @@ bool roll_cannot_begin(const struct roll_view *view, int32_t node, char why[LINE
 {
     const struct core *core = view->core;
     struct decision held;
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         if (cannot_spare(core, m, why))
             return true;
@@ -326,7 +340,7 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
 {
     const struct core *core = view->core;
     char text[TEXT_SIZE];
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         int32_t service = core_member(core, m)->service;
         const struct service *s = core_service(core, service);
@@ -357,7 +371,7 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
                     char why[LINE_SIZE])
 {
     const struct core *core = view->core;
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         const struct member *member = core_member(core, m);
         const struct service *s = service_of(core, m);
@@ -421,7 +435,7 @@ bool roll_is_unhealthy(const struct roll_view *view, const Ephor__RollNode *entr
         return true;
     /* During an operator's own maintenance, members may be stopped on purpose. */
     bool is_kept = n->in_maintenance && !entry->owns_maintenance;
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         const struct member *member = core_member(core, m);
         const char *unready = core_member_more(core, member)->unready;
@@ -450,7 +464,7 @@ static bool has_failed(const struct core *core, int32_t node, char why[LINE_SIZE
     const struct node *n = core_node(core, node);
     if (n->verdict == STATE_CRITICAL || n->is_silent) /* Earlier rules know no silence. */
         return roll_because(why, "%s is down", n->name);
-    ROLL_EACH_MEMBER(m, core, node)
+    EACH_WANTED_MEMBER(m, core, node)
     {
         if (is_member_down(core, m, why) || is_behind(core, m, why))
             return true;

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -55,6 +56,9 @@ static bool service_is_planned(const struct machine *machine, int32_t service, i
 bool timeline_is_planned(const struct machine *machine, struct object object, int64_t wall_ms)
 {
     object_complete(machine->core, &object);
+    if (object.service != NONE &&
+        stop_request_excuses(machine->core, core_service(machine->core, object.service)))
+        return true;
     if (object.member != NONE || object.service == NONE)
         return is_covered(machine, object, wall_ms);
     return service_is_planned(machine, object.service, wall_ms) ||
@@ -116,13 +120,16 @@ static struct service_status status_of(const struct machine *machine, int32_t se
     const struct core *core = machine->core;
     const struct service *s = core_service(core, service);
     struct health health = health_of_service(core, service);
+    int32_t node = s->active == NONE ? NONE : core_member(core, s->active)->node;
+    if (stop_request_excuses(core, s)) /* This time is neither uptime nor an outage. */
+        return (struct service_status){.node = node, .state = STATE_CRITICAL, .is_planned = true};
     bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY ||
                    timeline_lease_ms(core, service) > 0;
-    return (struct service_status){
-        .node = s->active == NONE ? NONE : core_member(core, s->active)->node,
-        .state = (uint8_t)health_state(health, (enum state)s->verdict),
-        .failing_percent = health.failing_percent,
-        .is_planned = matters && service_is_planned(machine, service, wall_ms)};
+    return (struct service_status){.node = node,
+                                   .state = (uint8_t)health_state(health, (enum state)s->verdict),
+                                   .failing_percent = health.failing_percent,
+                                   .is_planned =
+                                       matters && service_is_planned(machine, service, wall_ms)};
 }
 
 /* effects is NULL between entries, when only downtimes change. */
@@ -131,8 +138,10 @@ static void note_service(struct machine *machine, uint64_t index, int32_t servic
 {
     struct service_status *last = &machine->timeline.statuses[service];
     struct service_status now = status_of(machine, service, wall_ms);
+    struct service_status before = *last;
+    before.is_planned &= !now.is_planned; /* Incidents only need to know when that ends. */
     if (effects != NULL && machine->core->rules >= RULES_HEALTH)
-        last->has_incident = incident_lines_note(machine->core, service, last, effects);
+        last->has_incident = incident_lines_note(machine->core, service, &before, effects);
     now.has_incident = last->has_incident;
     if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned &&
         now.failing_percent == last->failing_percent)

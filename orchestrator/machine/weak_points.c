@@ -343,7 +343,7 @@ static bool find_waiting(const struct core *core, struct weak_point *point)
     struct waiting waiting = {.node = NULL};
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
-        if (s->is_observed || s->member_count < 2)
+        if (s->is_observed || s->is_stopped || s->member_count < 2)
             continue;
         int32_t member = find_unfenced(core, s);
         const char *remedy = member == NONE ? NULL : explain_wait(core, i, member);
