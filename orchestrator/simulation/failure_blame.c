@@ -283,7 +283,9 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
 {
     const struct service *s = core_service(w->simulation.core, service);
     uint32_t survivors = count_survivors(w, s);
-    if (survivors < (s->is_spread ? dependency_count_needed(w->simulation.core, s) : 1)) {
+    if (s->is_stopped) {
+        blame(o, RULE_STOPPED, BLAME_NONE, _("it is stopped on request"));
+    } else if (survivors < (s->is_spread ? dependency_count_needed(w->simulation.core, s) : 1)) {
         blame(o, RULE_NO_CANDIDATE, BLAME_MEMBERS,
               survivors == 0 ? _("no member is left")
                              : _("fewer than active_min members are left"));

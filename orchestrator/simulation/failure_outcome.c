@@ -33,7 +33,7 @@ static void begin(const struct failure_world *w)
         struct failure_outcome *o = &w->outcomes[i];
         o->track.place = place_of(core, core_service(core, i));
         o->track.was_up = failure_world_is_up(w, i);
-        if (o->track.was_up)
+        if (o->track.was_up && !core_service(core, i)->is_stopped)
             continue;
         o->result = OUTCOME_ALREADY_DOWN;
         failure_blame(w, i, o);

@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/common_cause.h"
@@ -183,6 +184,8 @@ static bool is_only_cut_off(const struct failure_world *w, const struct service 
 bool failure_world_is_up(const struct failure_world *w, int32_t service)
 {
     const struct service *s = core_service(w->simulation.core, service);
+    if (stop_request_stage(w->simulation.core, s) == STOP_STAGE_STOPPED)
+        return false;
     if (w->outcomes[service].track.is_self_reliant && is_only_cut_off(w, s))
         return true;
     if (s->is_spread && s->member_count == 0 && s->verdict == STATE_OK) /* It is scaled to zero. */

@@ -33,6 +33,8 @@ static void ask(struct simulation *p, const struct forecast *f, const struct for
         wish->service == NONE ? "" : service_name(core_service(p->core, wish->service));
     enum verb verb = wish->kind == FORECAST_FAILOVER      ? VERB_FAILOVER
                      : wish->kind == FORECAST_RESTART     ? VERB_RESTART
+                     : wish->kind == FORECAST_STOP        ? VERB_STOP
+                     : wish->kind == FORECAST_START       ? VERB_START
                      : wish->kind == FORECAST_SITE_RETURN ? VERB_MAINTENANCE_OFF
                                                           : VERB_MAINTENANCE_ON;
     char node_name[NAME_SIZE] = "";

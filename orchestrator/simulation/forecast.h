@@ -13,6 +13,8 @@ enum forecast_kind {
     FORECAST_MAINTENANCE, /* an operator takes the node away */
     FORECAST_FAILOVER,    /* an operator moves the service; NONE: to its best fit member */
     FORECAST_RESTART,     /* an operator restarts the service; NONE: on its active node */
+    FORECAST_STOP,        /* an operator stops the service */
+    FORECAST_START,       /* an operator ends that */
     /* With the remaining kinds, `node` is the index of a failure of site_failures.h. */
     FORECAST_SITE_DOWN,
     FORECAST_LINK_DOWN,
