@@ -98,6 +98,8 @@ paths:
         - {name: maintenance, in: query, schema: {type: string}, description: Nodes or site/SITE that are put into maintenance}
         - {name: return, in: query, schema: {type: string}, description: 'Sites whose drain ends, as site/SITE'}
         - {name: restart, in: query, schema: {type: string}, description: 'Services that an operator restarts, as SERVICE or SERVICE@NODE'}
+        - {name: stop, in: query, schema: {type: string}, description: Services that an operator stops}
+        - {name: start, in: query, schema: {type: string}, description: Services whose stop an operator ends}
         - {name: failover, in: query, schema: {type: string}, description: 'Services that are moved, as SERVICE or SERVICE@NODE'}
         - {name: stopped, in: query, schema: {type: string, enum: ['0', '1'], default: '1'}, description: 'As in the request /api/v1/failover'}
         - {name: allow_outage, in: query, schema: {type: string, enum: ['0', '1']}, description: 'As in the request /api/v1/maintenance'}
@@ -390,6 +392,22 @@ paths:
       summary: Restart a service on one node
       security: *needed
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: By default the active one}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/stop:
+    post:
+      tags: [act]
+      summary: Stop a service and all that require or follow it, and keep them stopped
+      description: The field stop of each service shows the progress. A repeated request tries failed stops again at once.
+      security: *needed
+      requestBody: &stop {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, reason: {type: string}}, additionalProperties: false}}}}
+      responses: *done
+  /api/v1/start:
+    post:
+      tags: [act]
+      summary: End the stop of a service, and of all that were stopped with it
+      description: The start has succeeded or failed when the field stop of the service is gone; its state then shows which.
+      security: *needed
+      requestBody: *stop
       responses: *done
   /api/v1/adopt:
     post:
@@ -774,9 +792,20 @@ components:
         name: {type: string}
         state: {$ref: '#/components/schemas/State'}
         since: {$ref: '#/components/schemas/Moment'}
-        phase: {type: string, description: 'steady, or the current step of an action; following while it moves together with another service'}
+        phase: {type: string, description: 'steady, or the current step of an action; following while it moves together with another service; stopped after a stop on request'}
         mode: {enum: [act, observe]}
         cutover: {enum: [preparing, adopting, returning, ending, returned], description: 'Only during a cut-over and after a hand-back; adopting and returning wait for an operator'}
+        stop:
+          type: object
+          description: Only from a stop on request until the end of the next start. The state is ok meanwhile, or warning if the stop fails, or unknown while it starts.
+          required: [stage, text]
+          properties:
+            stage: {enum: [stopping, failed, stopped, starting]}
+            text: {type: string, description: 'Such as "stopped with db by ann: new disks"'}
+            author: {type: string, description: This and the next fields are missing while it starts}
+            reason: {type: string}
+            since: {$ref: '#/components/schemas/Moment'}
+            with: {type: [string, 'null'], description: The other service whose request keeps this one stopped}
         found_on: {type: string, description: 'Where an observed service really is, if Ephor would have moved it'}
         together: {type: string, description: The service whose node it follows}
         active: {type: [string, 'null'], description: 'The nodes on which it is active: "n1, n3"'}
@@ -961,7 +990,7 @@ components:
               partial: {type: boolean, description: The service is active on several members}
               awaits_provider: {type: boolean, description: The duration lacks the time that a provider needs}
               requires: {type: [string, 'null'], description: An interrupted service that this one requires while it keeps running}
-        services: {type: array, items: {type: object, required: [name, state, active, phase, has_spare, rule, rule_name, reason]}}
+        services: {type: array, items: {type: object, required: [name, state, active, phase, has_spare, rule, rule_name, reason], properties: {stopped_with: {type: [string, 'null'], description: 'The service whose request would keep it stopped, which may be itself; missing unless it is or would be stopped'}, was_stopped: {type: boolean}, stop_means: {enum: [stop, demote, release], description: 'Without a stop command, a stop only demotes it or releases its addresses'}}}}
     Cluster:
       type: object
       required: [controller, id, role, leader, leading, log, members, observers]

@@ -417,6 +417,12 @@ static void start_new_verb(struct action *a)
         start_request(a);
 }
 
+static void start_stop(struct action *a)
+{
+    if (require_rules(a, RULES_PLANNER))
+        start_request(a);
+}
+
 static void start_cutover(struct action *a)
 {
     if (require_rules(a, RULES_CUTOVER))

@@ -54,6 +54,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/api/acknowledge.c orchestrator/status/api/acknowledge.h \
 	orchestrator/status/view/simulator.c orchestrator/status/view/simulator.h \
 	orchestrator/status/view/situation.c \
+	orchestrator/status/view/stops.c orchestrator/status/view/stops.h \
 	orchestrator/status/view/slices.c orchestrator/status/view/slices.h \
 	orchestrator/status/view/forecasts.c orchestrator/status/view/forecasts.h \
 	orchestrator/status/view/ssh_errors.c orchestrator/status/view/ssh_errors.h \

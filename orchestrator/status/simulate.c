@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/simulation/failure_blame.h"
@@ -96,13 +97,21 @@ static int fill_wish(const struct core *core, char *word, struct forecast_wish *
     bool takes_sites = wish->kind == FORECAST_DOWN || wish->kind == FORECAST_MAINTENANCE;
     if (wish->kind == FORECAST_SITE_RETURN || (takes_sites && strchr(word, '/') != NULL))
         return find_sites(core, word, wish, e);
+    bool is_of_stop = wish->kind == FORECAST_STOP || wish->kind == FORECAST_START;
+    if (is_of_stop && core->rules < RULES_PLANNER)
+        return err_set(e, ERR_INVALID, "this is possible once all controllers have been upgraded");
+    if (is_of_stop && strchr(word, '@') != NULL)
+        return err_set(e, ERR_INVALID, "a service is stopped on all nodes: name none in '%.60s'",
+                       word);
     bool is_of_service = wish->kind == FORECAST_FAIL || wish->kind == FORECAST_FAILOVER ||
-                         wish->kind == FORECAST_RESTART;
+                         wish->kind == FORECAST_RESTART || is_of_stop;
     int err =
         is_of_service ? find_service(core, word, wish, e) : find_node(core, word, &wish->node, e);
     if (err != ERR_OK || wish->kind != FORECAST_FAIL || wish->node != NONE)
         return err;
     int32_t active = core_service(core, wish->service)->active;
+    if (active == NONE && core_service(core, wish->service)->is_stopped)
+        return err_set(e, ERR_INVALID, "%s is stopped on request, so it cannot fail", word);
     if (active == NONE)
         return err_set(e, ERR_INVALID,
                        "%s has no active member: specify where it fails, as %s@NODE", word, word);
@@ -157,7 +166,8 @@ static int read_wishes(const struct core *core, const struct http_request *reque
     } lists[] = {{"fail", FORECAST_FAIL},          {"down", FORECAST_DOWN},
                  {"stuck", FORECAST_STUCK},        {"maintenance", FORECAST_MAINTENANCE},
                  {"return", FORECAST_SITE_RETURN}, {"restart", FORECAST_RESTART},
-                 {"failover", FORECAST_FAILOVER}};
+                 {"failover", FORECAST_FAILOVER},  {"stop", FORECAST_STOP},
+                 {"start", FORECAST_START}};
     *forecast = (struct forecast){.restart_helps = has_value(request, "restart_helps", "1"),
                                   .is_planned = has_value(request, "stopped", "0"),
                                   .allows_outage = has_value(request, "allow_outage", "1")};
@@ -172,19 +182,22 @@ static int read_wishes(const struct core *core, const struct http_request *reque
 
 /* ---------------------------------------------------------------- the answer */
 
-/* Changes with the state of a service, with its active nodes, and with what clients get. */
+/* Changes with the state of a service, with its active nodes, and with what clients get. Its lowest
+ * bit says whether the service is stopped on request. */
 static uint64_t digest_service(const struct failure_world *world, int32_t service)
 {
     const struct core *core = world->simulation.core;
     char nodes[LINE_SIZE] = "";
     core_active_nodes(core, service, nodes);
-    return XXH3_64bits_withSeed(nodes, strlen(nodes),
-                                2U * core_service(core, service)->verdict +
-                                    failure_world_is_up(world, service));
+    uint64_t hash = XXH3_64bits_withSeed(nodes, strlen(nodes),
+                                         2U * core_service(core, service)->verdict +
+                                             failure_world_is_up(world, service));
+    return hash << 1 | core_service(core, service)->is_stopped;
 }
 
 /* The core does not know of every outage: without a quorum, for example, it learns nothing. */
-static void write_service(struct jsonw *w, const struct failure_world *world, int32_t i)
+static void write_service(struct jsonw *w, const struct failure_world *world, int32_t i,
+                          bool was_stopped)
 {
     const struct core *core = world->simulation.core;
     const struct service *s = core_service(core, i);
@@ -192,8 +205,8 @@ static void write_service(struct jsonw *w, const struct failure_world *world, in
     struct explanation list[EXPLANATIONS_MAX];
     char nodes[LINE_SIZE] = "";
     bool has_quorum = world->quorum_lost_by == 0;
-    bool is_unnoticed =
-        !failure_world_is_up(world, i) && (s->verdict != STATE_CRITICAL || !has_quorum);
+    bool is_unnoticed = !s->is_stopped && !failure_world_is_up(world, i) &&
+                        (s->verdict != STATE_CRITICAL || !has_quorum);
     uint32_t count = core_explain(core, i, list);
     enum rule rule = count == 0 ? RULE_NONE : list[count - 1].rule;
     const char *reason = count == 0 ? "" : list[count - 1].text;
@@ -208,6 +221,16 @@ static void write_service(struct jsonw *w, const struct failure_world *world, in
     jsonw_text(w, "state", state_name(is_unnoticed ? STATE_CRITICAL : (enum state)s->verdict));
     jsonw_text(w, "active", is_nowhere ? NULL : core_active_nodes(core, i, nodes));
     jsonw_text(w, "phase", core_service_phase(core, i));
+    if (s->is_stopped || was_stopped) {
+        int32_t asked = stop_request_find(core, i);
+        jsonw_text(w, "stopped_with",
+                   asked == NONE ? NULL : service_name(core_service(core, asked)));
+        jsonw_text(w, "stop_means",
+                   !stop_request_has_command(s)          ? "release"
+                   : s->run == RUN_ACTIVE || s->is_clone ? "stop"
+                                                         : "demote");
+        jsonw_bool(w, "was_stopped", was_stopped);
+    }
     jsonw_bool(w, "has_spare", has_quorum && fit_best(core, i, s->active) != NONE);
     jsonw_int(w, "rule", rule);
     jsonw_text(w, "rule_name", rule == RULE_NONE ? "" : rule_name(rule));
@@ -275,7 +298,7 @@ static void write_services(struct jsonw *w, const uint64_t *digests,
     jsonw_array(w, "services");
     for (int32_t i = 0; i < core_service_count(world->simulation.core); i++) {
         if (is_named(forecast, i) || digest_service(world, i) != digests[i])
-            write_service(w, world, i);
+            write_service(w, world, i, (digests[i] & 1) != 0);
     }
     jsonw_array_end(w);
 }

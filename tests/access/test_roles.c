@@ -33,6 +33,8 @@ static const struct guarded {
     {"POST /api/v1/hand-back", TOKEN_OPERATE, "{\"service\":\"web\"}"},
     {"POST /api/v1/recheck", TOKEN_OPERATE, "{\"object\":\"web\"}"},
     {"POST /api/v1/restart", TOKEN_OPERATE, "{\"service\":\"web\"}"},
+    {"POST /api/v1/stop", TOKEN_OPERATE, "{\"service\":\"web\"}"},
+    {"POST /api/v1/start", TOKEN_OPERATE, "{\"service\":\"web\"}"},
     {"POST /api/v1/resume", TOKEN_OPERATE, ""},
     {"POST /api/v1/roll/cancel", TOKEN_OPERATE, ""},
     {"POST /api/v1/roll/pause", TOKEN_OPERATE, ""},

@@ -375,6 +375,7 @@ POSTS = {
     "cluster/remove": {"name": "c9"}, "cluster/promote": {"name": "c9"}, "cluster/transfer": {"name": "c9"},
     "restart": {"service": "web", "node": "none"}, "recheck": {"object": "web"}, "discovery/accept": {"source": "none"},
     "adopt": {"service": "none"}, "hand-back": {"service": "none"},
+    "stop": {"service": "none"}, "start": {"service": "none"},
     "announce": {"title": "Outage", "text": "We are looking into it."},
     "command": "[0] SCHEDULE_HOST_CHECK;n1;0\n", "command-error": "",
     "roll/{action}": {}, "cluster/engine": {"name": "etcd"}, "cluster/takeover": {}, "cluster/clear-dropped": {},

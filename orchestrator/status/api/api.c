@@ -239,6 +239,7 @@ static void write_service(struct jsonw *w, const struct view *view, int32_t i)
     api_write_time(w, "since", view_service_since(view, i));
     jsonw_text(w, "phase", core_service_phase(view->core, i));
     api_write_mode(w, view, i);
+    api_write_stop(w, view, i);
     jsonw_text(w, "active", core_active_nodes(view->core, i, nodes));
     write_site(w, view, "site", site_of_service(view->core, s));
     write_site(w, view, "returns_to", core_service_more(view->core, s)->site.drained);

@@ -65,6 +65,7 @@ void api_write_vantage(struct jsonw *w, const struct view *view, int32_t check);
 /* A moment by the wall clock; null where there is none. */
 void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms);
 void api_write_mode(struct jsonw *w, const struct view *view, int32_t service);
+void api_write_stop(struct jsonw *w, const struct view *view, int32_t service);
 void api_write_profile(struct jsonw *w, const struct view *view);
 
 /* One line as an open object, so that more can be added. */

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/status/list_fields.h"
+#include "orchestrator/status/view/stops.h"
 
 void api_write_time(struct jsonw *w, const char *key, int64_t wall_ms)
 {
@@ -40,6 +41,32 @@ void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
         jsonw_text(w, "found_on", view_node_name(view, node));
     if (head != service)
         jsonw_text(w, "together", service_name(core_service(view->core, head)));
+}
+
+void api_write_stop(struct jsonw *w, const struct view *view, int32_t service)
+{
+    static const char *const stages[] = {[STOP_STAGE_STOPPING] = "stopping",
+                                         [STOP_STAGE_STUCK] = "failed",
+                                         [STOP_STAGE_STOPPED] = "stopped",
+                                         [STOP_STAGE_STARTING] = "starting"};
+    const struct core *core = view->core;
+    enum stop_stage stage = stop_request_stage(core, core_service(core, service));
+    int32_t asked = stop_request_find(core, service);
+    char text[LINE_SIZE];
+    if (stage == STOP_STAGE_NONE)
+        return;
+    jsonw_object(w, "stop");
+    jsonw_text(w, "stage", stages[stage]);
+    jsonw_text(w, "text", stops_describe(core, service, text));
+    if (asked != NONE) {
+        const struct service *s = core_service(core, asked);
+        const struct stop_request *stop = &core_service_more(core, s)->stop;
+        jsonw_text(w, "author", stop->author);
+        jsonw_text(w, "reason", stop->reason);
+        api_write_time(w, "since", view_wall_ms(view, stop->since_ms));
+        jsonw_text(w, "with", asked == service ? NULL : service_name(s));
+    }
+    jsonw_object_end(w);
 }
 
 void api_line_begin(struct jsonw *w, const struct line *line)

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/status/view/stops.h"
 
 /* Writes what is missing. */
 static int32_t find_service(const struct core *core, const char *name, char why[LINE_SIZE])
@@ -35,12 +36,25 @@ static bool is_alone(const struct core *core, int32_t member)
     return true;
 }
 
+/* A member serves until its own turn, because the services that stop before it may need it. */
+static bool is_stopped_there(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return core_service(core, m->service)->is_stopped &&
+           (!core_is_active(core, member) || ledger_instance_of(core, member)->is_halted ||
+            m->step == STEP_HALTING);
+}
+
 /* Maintenance takes nobody's last member away. */
 static enum balancer_state judge_active(const struct core *core, int32_t member,
                                         char why[LINE_SIZE])
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    if (is_stopped_there(core, member)) {
+        stops_describe(core, m->service, why);
+        return BALANCER_MAINTENANCE;
+    }
     if (!membership_takes_traffic(core, member)) {
         text_format(why, LINE_SIZE, "it is %s", membership_name(membership_of(core, member)));
         return m->has_served ? BALANCER_DRAIN : BALANCER_DOWN;
@@ -102,6 +116,8 @@ enum balancer_state balancer_state_of_member(const struct core *core, const char
         report_maintenance(core_node(core, place), why);
         return BALANCER_MAINTENANCE;
     }
+    if (is_stopped_there(core, member))
+        return judge_active(core, member, why);
     struct health health = health_of_member(core, member);
     if (!health_serves(health) &&
         !(may_still_serve(core, member) && balancer_is_blind(core, core_service(core, i)))) {
@@ -141,6 +157,13 @@ enum balancer_state balancer_state_of_service(const struct core *core, const cha
     if (i == NONE)
         return BALANCER_UNKNOWN;
     const struct service *s = core_service(core, i);
+    if (stop_request_excuses(core, s)) {
+        for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
+            if (balancer_is_up(core, m, false))
+                return BALANCER_UP;
+        stops_describe(core, i, why);
+        return BALANCER_MAINTENANCE;
+    }
     if (health_serves(health_of_service(core, i)))
         return BALANCER_UP;
     bool is_open = s->verdict == STATE_UNKNOWN ||

@@ -19,6 +19,8 @@ static bool find_handler(const char *name, enum handler *handler)
                  {"downtime", HANDLER_DOWNTIME},
                  {"recheck", HANDLER_RECHECK},
                  {"restart", HANDLER_RESTART},
+                 {"stop", HANDLER_STOP},
+                 {"start", HANDLER_START},
                  {"switchover", HANDLER_FAILOVER},
                  {"maintenance", HANDLER_MAINTENANCE},
                  {"pause", HANDLER_PAUSE},

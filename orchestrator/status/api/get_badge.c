@@ -2,6 +2,7 @@
  * the time it was up. */
 #include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/status/archive/archive.h"
 #include "orchestrator/status/context.h"
 #include "orchestrator/status/pages/html.h"
@@ -99,6 +100,10 @@ static void report_state(const struct view *view, int32_t service, struct badge 
     text_copy(badge->label, sizeof(badge->label), service_name(core_service(view->core, service)));
     text_copy(badge->message, sizeof(badge->message), words[state & 3].message);
     badge->colour = words[state & 3].colour;
+    if (stop_request_excuses(view->core, core_service(view->core, service))) {
+        text_copy(badge->message, sizeof(badge->message), "stopped");
+        badge->colour = COLOUR_UNKNOWN;
+    }
 }
 
 /* Never better than it was: 99.999 % is no 100 %. */

@@ -28,6 +28,10 @@ enum { REQUEST_NAMES_MAX = 1000 };
       HAS(service), HAS(node) | HAS(accept_loss) | HAS(stopped) | HAS(reason)) \
     R(X, RESTART, "restart", "/api/v1/restart", TOKEN_OPERATE,                                     \
       start_new_verb, EPHOR__VERB__RESTART_MEMBER, HAS(service), HAS(node) | HAS(reason))          \
+    R(X, STOP, "stop", "/api/v1/stop", TOKEN_OPERATE, \
+      start_stop, EPHOR__VERB__STOP_SERVICE, HAS(service), HAS(reason)) \
+    R(X, START, "start", "/api/v1/start", TOKEN_OPERATE, \
+      start_stop, EPHOR__VERB__START_SERVICE, HAS(service), HAS(reason)) \
     R(X, RECHECK, "recheck", "/api/v1/recheck", TOKEN_OPERATE,                                     \
       start_new_verb, EPHOR__VERB__RECHECK, HAS(object), 0)                                        \
     R(X, ADOPT, "adopt", "/api/v1/adopt", TOKEN_OPERATE, \

@@ -2,6 +2,7 @@
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -112,7 +113,8 @@ static struct change look_at(struct archive *archive, const struct machine *mach
         c = look_at_vip(archive, core, object.vip = i);
     } else if (kind == ARCHIVE_SERVICE) {
         const struct service *s = core_service(core, object.service = i);
-        c = change_of(health_of_service(core, i), s->verdict);
+        c = stop_request_excuses(core, s) ? (struct change){.state = STATE_CRITICAL}
+                                          : change_of(health_of_service(core, i), s->verdict);
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -143,6 +144,26 @@ void metric_ephor_service_moving(struct page *page)
         const struct service *s = core_service(page->view->core, i);
         metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}}, ledger_is_moving(s));
     }
+}
+
+static void write_flags(struct page *page,
+                        bool (*holds)(const struct core *, const struct service *))
+{
+    for (int32_t i = 0; i < core_service_count(page->view->core); i++) {
+        const struct service *s = core_service(page->view->core, i);
+        if (holds(page->view->core, s))
+            metrics_sample(page, &(struct labels){{"service"}, {service_name(s)}}, 1);
+    }
+}
+
+void metric_ephor_service_stopped(struct page *page)
+{
+    write_flags(page, stop_request_excuses);
+}
+
+void metric_ephor_service_stop_failed(struct page *page)
+{
+    write_flags(page, stop_request_is_stuck);
 }
 
 /* To explain one costs as much as to decide about it. */

@@ -94,6 +94,10 @@ X(ephor_service_active_members, GAUGE, "service", CORE, \
   "Active members of the service.") \
 X(ephor_service_moving, GAUGE, "service", CORE, \
   "1 while a move of the service is in progress.") \
+X(ephor_service_stopped, GAUGE, "service", CORE, \
+  "1 from 'ephorctl stop' until the next start has ended; otherwise there is no series.") \
+X(ephor_service_stop_failed, GAUGE, "service", CORE, \
+  "1 while a requested stop fails or cannot reach a node; otherwise there is no series.") \
 X(ephor_service_flapping, GAUGE, "service", CORE, \
   "1 while the service fails repeatedly; otherwise there is no series.") \
 X(ephor_service_rule, GAUGE, "service rule", CORE, \

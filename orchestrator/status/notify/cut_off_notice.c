@@ -66,7 +66,7 @@ bool cut_off_hears_only_beacons(const struct feed *feed)
 
 static bool has_failing_vip(const struct view *view, const struct service *s)
 {
-    for (int32_t i = s->vips; i != NONE; i = core_vip(view->core, i)->next) {
+    for (int32_t i = s->vips; i != NONE && !s->is_stopped; i = core_vip(view->core, i)->next) {
         const struct vip *vip = core_vip(view->core, i);
         if (!site_vip_is_unused(view->core, vip) && leaderless_vip(view, vip) == SIGHTING_DOWN)
             return true;

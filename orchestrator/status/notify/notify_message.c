@@ -196,7 +196,10 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
     item->is_predicate = check == NULL;
     if (check != NULL)
         add_text(item, "%s ", check + 1);
-    add_text(item, problem->state == STATE_OK ? "is ok again" : "is no longer critical");
+    if (problem->service != NONE && core_service(m->view->core, problem->service)->is_stopped)
+        add_text(item, "is stopped on request");
+    else
+        add_text(item, problem->state == STATE_OK ? "is ok again" : "is no longer critical");
     if (item->since_wall_ms > began_ms)
         add_text(item, " after %s",
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));

@@ -280,6 +280,8 @@ static void judge_ended(const struct view *view, struct notify_problem *ended)
     if (ended->state == STATE_OK && about.service != NONE && about.node == NONE &&
         pool_is_unsteady(view->core, core_service(view->core, about.service)))
         ended->state = STATE_WARNING;
+    if (about.service != NONE && core_service(view->core, about.service)->is_stopped)
+        ended->state = STATE_OK;
     ended->dependence = ended->state == STATE_OK ? DEPENDENCE_NONE : DEPENDENCE_MUTE;
 }
 

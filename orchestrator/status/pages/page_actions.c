@@ -3,6 +3,7 @@
 #include "orchestrator/status/pages/page_actions.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/simulation/interruptions.h"
 #include "orchestrator/status/pages/pages.h"
@@ -10,13 +11,15 @@
 #include <jansson.h>
 #include <string.h>
 
-enum action { RESTART, SWITCHOVER, DRAIN, UNDRAIN, PAUSE, RESUME, ACTIONS };
+enum action { RESTART, SWITCHOVER, STOP, START, DRAIN, UNDRAIN, PAUSE, RESUME, ACTIONS };
 
 static const struct {
     const char *path, *what, *command, *title;
 } actions[ACTIONS] = {
     {"/actions/restart", "restart", "restart", N_("Restart")},
     {"/actions/switchover", "switchover", "switchover", N_("Switch over")},
+    {"/actions/stop", "stop", "stop", N_("Stop service")},
+    {"/actions/start", "start", "start", N_("Start service")},
     {"/actions/drain", "maintenance", "drain", N_("Drain")},
     {"/actions/undrain", "maintenance", "maintenance --off", N_("End maintenance")},
     {"/actions/pause", "pause", "pause", N_("Pause automatic actions")},
@@ -38,16 +41,31 @@ static void put_action(struct page *p, enum action action, const char *name)
     put_link(p, folder, name, _(actions[action].title));
 }
 
+/* Only the service that was asked to stop can be started, so the others link to that one. */
+static void put_stop_actions(struct page *p, int32_t service)
+{
+    const struct core *core = p->view->core;
+    const struct service *s = core_service(core, service);
+    int32_t asked = stop_request_find(core, service);
+    if (core->rules < RULES_PLANNER)
+        return;
+    if ((asked == NONE && stop_request_is_possible(s)) || stop_request_is_stuck(core, s))
+        put_action(p, STOP, service_name(asked == NONE ? s : core_service(core, asked)));
+    if (asked != NONE)
+        put_action(p, START, service_name(core_service(core, asked)));
+}
+
 static void put_service_actions(struct page *p, int32_t service, const char *name)
 {
     const struct service *s = core_service(p->view->core, service);
     const struct pause *pause = pause_of(p->view->core, service);
     if (s->is_observed)
         return;
-    if (s->can_restart)
+    if (s->can_restart && !s->is_stopped)
         put_action(p, RESTART, name);
-    if (s->member_count > 1 && !s->is_spread)
+    if (s->member_count > 1 && !s->is_spread && !s->is_stopped)
         put_action(p, SWITCHOVER, name);
+    put_stop_actions(p, service);
     put_action(p, pause != NULL && pause->service == service ? RESUME : PAUSE, name);
 }
 
@@ -119,12 +137,17 @@ static bool read_asked(const struct core *core, const char *path, struct asked *
     return false;
 }
 
+static bool is_of_stop(enum action action)
+{
+    return action == STOP || action == START;
+}
+
 /* A restart names its node, so that it does not follow a service that moves before the click. */
 static const char *chosen_node(const struct core *core, const struct page_request *r,
                                const struct asked *a)
 {
     if (a->action != RESTART || r->node[0] != '\0')
-        return a->service == NONE ? "" : r->node;
+        return a->service == NONE || is_of_stop(a->action) ? "" : r->node;
     const struct service *s = core_service(core, a->service);
     if (s->member_count == 0)
         return "";
@@ -133,7 +156,7 @@ static const char *chosen_node(const struct core *core, const struct page_reques
 
 static bool is_simulated(enum action action)
 {
-    return action == RESTART || action == SWITCHOVER || action == DRAIN;
+    return action == RESTART || action == SWITCHOVER || action == DRAIN || is_of_stop(action);
 }
 
 bool page_action_wish(const struct core *core, const struct page_request *request,
@@ -144,6 +167,8 @@ bool page_action_wish(const struct core *core, const struct page_request *reques
         return false;
     const char *node = chosen_node(core, request, &a);
     wish->kind = a.action == RESTART ? FORECAST_RESTART
+                 : a.action == STOP  ? FORECAST_STOP
+                 : a.action == START ? FORECAST_START
                  : a.action == DRAIN ? FORECAST_MAINTENANCE
                                      : FORECAST_FAILOVER;
     text_format(wish->text, sizeof(wish->text), "%s%s%s", a.name, node[0] == '\0' ? "" : "@", node);
@@ -217,7 +242,14 @@ static void write_outcome(struct page *p, const json_t *service)
     const char *name = text_of(service, "name"), *active = text_of(service, "active");
     const char *state = _(text_of(service, "state")), *reason = text_of(service, "reason");
     page_paragraph(p, "answer");
-    if (active[0] == '\0')
+    bool is_stopped = text_of(service, "stopped_with")[0] != '\0';
+    if (is_stopped && strcmp(text_of(service, "stop_means"), "demote") == 0)
+        put(p, "%s has no stop command, so it would only be demoted.", name);
+    else if (is_stopped && strcmp(text_of(service, "stop_means"), "release") == 0)
+        put(p, "%s has no stop command, so only its addresses would be released.", name);
+    else if (is_stopped)
+        put(p, "%s would be stopped, and raise no alarm.", name);
+    else if (active[0] == '\0')
         put(p, "%s would be %s and have no active member (%s).", name, state, reason);
     else
         put(p, "%s would be %s and active on %s (%s).", name, state, active, reason);
@@ -228,7 +260,7 @@ static void write_outcome(struct page *p, const json_t *service)
 }
 
 /* Returns false if the action would be refused. */
-static bool write_preview(struct page *p, const json_t *preview)
+static bool write_preview(struct page *p, const json_t *preview, enum action action)
 {
     const json_t *lines = json_object_get(preview, "lines");
     const json_t *services = json_object_get(preview, "services");
@@ -239,10 +271,10 @@ static bool write_preview(struct page *p, const json_t *preview)
             return false;
         }
     }
-    if (json_is_true(json_object_get(preview, "ends")))
-        write_interruptions(p, json_object_get(preview, "interruptions"));
-    else
+    if (!json_is_true(json_object_get(preview, "ends")))
         page_note(p, "answer", "The simulation did not come to an end.");
+    else if (!is_of_stop(action))
+        write_interruptions(p, json_object_get(preview, "interruptions"));
     for (size_t i = 0; i < json_array_size(services) && i < PAGE_ROWS_MAX; i++)
         write_outcome(p, json_array_get(services, i));
     page_more(p, (uint32_t)json_array_size(services), PAGE_ROWS_MAX);
@@ -320,7 +352,8 @@ static void write_form(struct page *p, const struct asked *a)
         put_hidden(p, "object", a->name);
     } else if (a->service != NONE) {
         put_hidden(p, "service", a->name);
-        put_hidden(p, "node", confirmed_node(p, a));
+        if (!is_of_stop(a->action))
+            put_hidden(p, "node", confirmed_node(p, a));
     } else {
         put_hidden(p, "node", a->name);
         put_hidden(p, "on", a->action == DRAIN ? "1" : "0");
@@ -342,9 +375,10 @@ static void write_confirmation(struct page *p, const struct asked *a)
     }
     if (!is_simulated(a->action))
         write_meaning(p, a);
-    else if (a->service != NONE)
+    else if (a->service != NONE && !is_of_stop(a->action))
         write_nodes(p, a);
-    if ((!is_simulated(a->action) || write_preview(p, p->view->preview)) && page_is_html(p))
+    if ((!is_simulated(a->action) || write_preview(p, p->view->preview, a->action)) &&
+        page_is_html(p))
         write_form(p, a);
 }
 

@@ -97,6 +97,8 @@ static enum state urgency_of(const struct core *core, int32_t i)
 {
     const struct check *check = core_check(core, i);
     bool is_idle = check->scope == SCOPE_MEMBER && core_is_idle(core, check->target);
+    int32_t service = check->scope == SCOPE_VIP ? core_vip(core, check->target)->service : NONE;
+    is_idle |= service != NONE && core_service(core, service)->is_stopped;
     return is_idle || site_excuses_check(core, check) ? STATE_OK
                                                       : election_check_state(core, check);
 }

@@ -5,6 +5,7 @@
 #include "orchestrator/status/notify/silence_note.h"
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/pages/problem_filter.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -421,7 +422,12 @@ void piece_problems(struct page *p)
 void piece_head(struct page *p, const struct object *object, enum state state, const char *name)
 {
     page_section(p, "head", "");
-    page_title(p, state, name);
+    bool is_service = object->service != NONE && object->member == NONE && object->vip == NONE &&
+                      object->check == NONE;
+    if (is_service && stops_is_quiet(p->view->core, object->service))
+        page_title_word(p, state, name, stops_word(p->view->core, object->service));
+    else
+        page_title(p, state, name);
     page_section_end(p);
     piece_object_problems(p, object);
     piece_actions(p, object, name);

@@ -10,6 +10,7 @@
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/pages.h"
 #include "orchestrator/status/view/lease_wait.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <string.h>
 
@@ -27,13 +28,16 @@ static void service_facts(struct page *p, int32_t service)
 {
     const struct service *s = core_service(p->view->core, service);
     const char *phase = core_service_phase(p->view->core, service);
+    char stop[LINE_SIZE];
     page_facts(p, "service");
+    if (stops_describe(p->view->core, service, stop)[0] != '\0')
+        put_text(page_fact(p, "stop", "On request"), stop);
     put_active(page_fact(p, "active", "Active on"), service);
     put_site(p, site_of_service(p->view->core, core_service(p->view->core, service)));
     put_vips(page_fact(p, "addresses", "Addresses"), service, 8);
     put_time(page_fact(p, "since", "Since"), view_service_since(p->view, service));
     page_fact(p, "phase", "In progress");
-    if (strcmp(phase, "steady") == 0)
+    if (strcmp(phase, "steady") == 0 || strcmp(phase, "stopped") == 0)
         put_dim(p, "nothing");
     else
         put_chip(p, "busy", _(phase),

@@ -7,6 +7,7 @@
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/pages/page_graph.h"
 #include "orchestrator/status/pages/page_pieces.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <string.h>
 
@@ -24,7 +25,8 @@ void put_active(struct page *p, int32_t service)
         put_node(p, core_member(core, i)->node);
     }
     if (count == 0)
-        put_chip(p, "bad", _("nowhere"), _("no member is active"));
+        put_chip(p, stops_is_quiet(core, service) ? "calm" : "bad", _("nowhere"),
+                 _("no member is active"));
 }
 
 void put_vips(struct page *p, int32_t service, uint32_t max)
@@ -62,7 +64,9 @@ static void put_standby(struct page *p, int32_t service)
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active), working = 0;
     char reason[TEXT_SIZE];
-    if (p->view->loss.is_lost) {
+    if (s->is_stopped) {
+        put_dim(p, "not needed");
+    } else if (p->view->loss.is_lost) {
         put_dim(p, "not known without a leader");
     } else if (pool_of(core, s)->is_pool) {
         char size[LINE_SIZE];
@@ -95,6 +99,12 @@ static void put_service_state(struct page *p, int32_t service)
 {
     const struct service *s = core_service(p->view->core, service);
     const char *phase = core_service_phase(p->view->core, service);
+    char stop[LINE_SIZE];
+    bool is_for_people = page_is_html(p) || p->request->format == PAGE_TEXT;
+    if (is_for_people && stops_is_quiet(p->view->core, service)) {
+        put_chip(p, "calm", stops_describe(p->view->core, service, stop), "");
+        return;
+    }
     put_state(p, view_service_state(p->view, service));
     if (strcmp(phase, "steady") != 0) {
         put(p, " ");

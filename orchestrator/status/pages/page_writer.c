@@ -105,6 +105,18 @@ void page_title(struct page *p, enum state state, const char *name)
     }
 }
 
+void page_title_word(struct page *p, enum state state, const char *name, const char *word)
+{
+    p->has_heading = true;
+    if (page_is_html(p))
+        html_format(p->out, "<h1 class=\"title\">%s <span class=\"chip calm\">%s</span></h1>\n",
+                    name, word);
+    else if (p->request->format == PAGE_TEXT)
+        buf_format(p->out, "\n%s: %s\n", name, word);
+    else
+        page_title(p, state, name);
+}
+
 /* ---------------------------------------------------------------- cells and facts */
 
 /* The open cell without spaces that stood for something that is not there. */

@@ -63,6 +63,9 @@ void page_section_end(struct page *p);
 /* The name of what the page is about, with its state. */
 void page_title(struct page *p, enum state state, const char *name);
 
+/* People read the word in place of the state. */
+void page_title_word(struct page *p, enum state state, const char *name, const char *word);
+
 /* A table within a section. key names it in JSON. The first column names the row. */
 void page_table(struct page *p, const char *key, const char *caption,
                 const struct heading *columns);

@@ -2,6 +2,7 @@
 #include "orchestrator/status/public/public_status.h"
 
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/archive/tallies.h"
 #include "orchestrator/status/view/quorum_loss.h"
@@ -65,6 +66,8 @@ static enum public_state measure(const struct feed *feed, const char *name)
     quorum_loss_read(feed, &loss);
     if (service == NONE || loss.is_lost || !feed->is_linked || feed->trouble[0] != '\0')
         return PUBLIC_UNKNOWN;
+    if (stop_request_excuses(feed->machine.core, core_service(feed->machine.core, service)))
+        return PUBLIC_MAINTENANCE;
     static const enum public_state states[] = {[SERVING_YES] = PUBLIC_OPERATIONAL,
                                                [SERVING_PARTLY] = PUBLIC_DISRUPTED,
                                                [SERVING_UNMEASURED] = PUBLIC_UNKNOWN,

@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -123,7 +124,7 @@ static void end_move(struct counts *counts, struct move_count *move, const struc
     move->is_open = false;
     counts->open_moves--;
     move->ended_wall_ms = core->wall_ms;
-    if (!is_new)
+    if (!is_new || stop_request_excuses(core, s))
         return;
     count_duration(counts, age_of_entry(core, move->began_ms).ms);
     if (s->active != NONE && s->active != move->from)

@@ -23,6 +23,7 @@
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/fleet/pool_problems.h"
 #include "orchestrator/status/view/problem_partial.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -53,6 +54,13 @@ static bool is_refuted(const struct view *view, enum finding_kind kind, int32_t 
     return check != NONE && view_check_state(view, check) == STATE_OK;
 }
 
+/* All that is wrong with a stopped service is expected, except that its stop fails. */
+static bool is_caused_by_stop(const struct core *core, enum finding_kind kind, int32_t service)
+{
+    return service != NONE && kind != FINDING_NOTE && kind != FINDING_REPAIRED &&
+           kind != FINDING_SERVICE && stop_request_excuses(core, core_service(core, service));
+}
+
 int32_t findings_add(struct view *view, enum finding_kind kind, enum state state,
                      struct object about, int32_t check)
 {
@@ -68,7 +76,8 @@ int32_t findings_add(struct view *view, enum finding_kind kind, enum state state
         (discovered_listing(view, about.node) == LISTING_GOING ||
          pool_problems_excuse(view->core, &about)))
         return NONE;
-    if (is_refuted(view, kind, about.node, check))
+    if (is_refuted(view, kind, about.node, check) ||
+        is_caused_by_stop(view->core, kind, about.service))
         return NONE;
     if (named != NULL && (!check_has_power(named) || named->is_urgent) &&
         state_is_worse((enum state)named->verdict, state))
@@ -187,9 +196,19 @@ int64_t view_first_flap_ms(const struct core *core, int32_t member)
     return flaps && count > 0 ? falls->at_ms[count - 1] : 0;
 }
 
+/* An address is also free during a stop on request, which is no part of a later outage. */
+static bool dates_from_service(const struct core *core, const struct finding *f)
+{
+    return core->rules >= RULES_PLANNER && f->kind != FINDING_NOTE && f->about.vip != NONE &&
+           f->about.service != NONE && core_vip(core, f->about.vip)->phase == VIP_FREE &&
+           view_service_fails(core, f->about.service);
+}
+
 int64_t finding_since_ms(const struct view *view, const struct finding *f)
 {
     const struct core *core = view->core;
+    if (dates_from_service(core, f))
+        return core_service(core, f->about.service)->state_since_ms;
     if (f->kind == FINDING_REPAIRED)
         return view_back_ms(core, &f->about);
     if (finding_is_service_outage(f))
@@ -254,6 +273,11 @@ static void find_services(struct view *view)
     const struct core *core = view->core;
     char text[TEXT_SIZE];
     for (int32_t i = 0; i < core_service_count(core); i++) {
+        if (stop_request_excuses(core, core_service(core, i))) {
+            if (!stops_is_quiet(core, i))
+                add_of_target(view, FINDING_SERVICE, STATE_CRITICAL, about_service(i), NONE);
+            continue;
+        }
         enum state state = view_flaps(view, i, text) ? STATE_CRITICAL : view_service_state(view, i);
         if (pool_of(core, core_service(core, i))->is_pool)
             state = pool_problems_judge(view, core_service(core, i), state);
@@ -295,6 +319,8 @@ static void find_unexplained_moves(struct view *view)
     for (int32_t i = 0; i < core_service_count(view->core); i++) {
         const struct service *s = core_service(view->core, i);
         char text[LINE_SIZE];
+        if (stop_request_excuses(view->core, s))
+            continue;
         if (lapses_problem(view->core, s, text) != NULL)
             add_network_note(view, s, text,
                              _("look for packet loss or overload; with ephor-node, nodes keep "

@@ -52,7 +52,7 @@ static bool is_at_or_behind(const struct core *core, int32_t node, int32_t paren
 static bool is_concerned(const struct core *core, struct failure failure, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && !s->is_stopped; i++)
         if (failure.kind == FAILURE_MEMBER
                 ? i == failure.index
                 : is_at_or_behind(core, core_member(core, i)->node, failure.index, 0))

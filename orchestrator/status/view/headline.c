@@ -3,6 +3,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/status/view/findings.h"
 #include "orchestrator/status/view/leaderless.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <string.h>
 
@@ -32,6 +33,10 @@ static void write_loss_headline(struct view *view)
         text_format(view->headline, sizeof(view->headline),
                     _("%s: no service can move; %u working, %u down, %u unknown"), what,
                     counts.working, down, counts.unknown);
+    else if (down + counts.unknown == 0 && counts.working < total)
+        text_format(view->headline, sizeof(view->headline),
+                    _("%s: no service would be restarted or moved; %u working, %u stopped"), what,
+                    counts.working, total - counts.working);
     else if (down + counts.unknown == 0)
         text_format(view->headline, sizeof(view->headline),
                     _("%s: all services still work, but none would be restarted or moved"), what);
@@ -118,6 +123,8 @@ void view_write_headline(struct view *view)
         write_problem_headline(view);
     else if (view->core->shape.services == 0)
         text_copy(view->headline, sizeof(view->headline), _("No problems"));
+    else if (stops_write_headline(view->core, why))
+        text_copy(view->headline, sizeof(view->headline), why);
     else
         text_copy(view->headline, sizeof(view->headline),
                   view->core->shape.services == 1 ? _("The service is up")

@@ -147,6 +147,8 @@ static bool is_still_down(const struct view *view, int32_t service, enum sightin
 
 enum state leaderless_state(const struct view *view, int32_t service)
 {
+    if (core_service(view->core, service)->is_stopped)
+        return STATE_OK;
     enum sighting sighting = judge_service(view, service).sighting;
     if (sighting >= SIGHTING_EXPIRED || is_still_down(view, service, sighting))
         return STATE_CRITICAL;

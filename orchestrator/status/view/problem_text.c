@@ -19,6 +19,7 @@
 #include "orchestrator/status/view/problem_links.h"
 #include "orchestrator/status/view/problem_partial.h"
 #include "orchestrator/status/view/setup_warnings.h"
+#include "orchestrator/status/view/stops.h"
 
 #include <string.h>
 
@@ -353,6 +354,10 @@ static void describe_service(const struct view *view, const struct finding *f,
 {
     int32_t i = f->about.service;
     char why[LINE_SIZE], flaps[TEXT_SIZE];
+    if (stop_request_is_stuck(view->core, core_service(view->core, i))) {
+        stops_describe_failure(view, i, problem);
+        return;
+    }
     if (view->loss.is_lost) {
         view_service_rule(view, i, why);
         set_text(problem, "%s", why);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -18,7 +19,8 @@
 
 /* ---------------------------------------------------------------- what clients experience */
 
-/* The worst comes first. An empty service is scaled to zero, which is neither up nor a failure. */
+/* The worst comes first. An empty service is scaled to zero or stopped on request, which is neither
+ * up nor a failure. */
 enum experience {
     IS_DOWN,
     IS_CONTESTED,
@@ -103,6 +105,8 @@ static enum experience judge_service(const struct view *view, int32_t i)
     const struct service *s = core_service(view->core, i);
     enum state state = view_service_state(view, i);
     char flaps[TEXT_SIZE];
+    if (stop_request_excuses(view->core, s))
+        return IS_EMPTY;
     if (state == STATE_CRITICAL)
         return view_find_conflict(view, i) == NONE ? IS_DOWN : IS_CONTESTED;
     if (state == STATE_UNKNOWN)

@@ -1,5 +1,6 @@
 /* Questions about the moment that a view shows. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/status/view/locale.h"
@@ -46,7 +47,7 @@ bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
     char window[32], quiet[32];
     int64_t at_ms = real_time_now(view->core, view->now_wall_ms);
     uint32_t count = verdict_flaps(view->core, s, at_ms);
-    if (count == 0)
+    if (count == 0 || stop_request_excuses(view->core, s))
         return false;
     uint32_t divisor = count < service_settings(s)->flaps_max ? FLAPS_QUICK_DIVISOR : 2;
     text_format(

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/tally.h"
@@ -271,7 +272,9 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
     const struct vip *vip = core_vip(view->core, i);
     char nodes[LINE_SIZE];
     *diagnosis = (struct diagnosis){.kind = DIAGNOSIS_NONE};
-    for (int32_t c = vip->checks; c != NONE; c = core_check(view->core, c)->next) {
+    bool is_stopped = vip->service != NONE &&
+                      stop_request_excuses(view->core, core_service(view->core, vip->service));
+    for (int32_t c = vip->checks; c != NONE && !is_stopped; c = core_check(view->core, c)->next) {
         const struct check *check = core_check(view->core, c);
         if (!check->asks_holder || check->verdict != STATE_CRITICAL ||
             site_excuses_check(view->core, check))

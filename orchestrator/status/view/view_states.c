@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/rule_trace.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -15,6 +16,8 @@
 enum state view_service_state(const struct view *view, int32_t service)
 {
     enum state verdict = (enum state)core_service(view->core, service)->verdict;
+    if (core_service(view->core, service)->is_stopped)
+        return verdict;
     if (verdict == STATE_OK && !coverage_has_measured_service(&view->feed->machine, service))
         return STATE_UNKNOWN;
     return view->loss.is_lost ? leaderless_state(view, service)
@@ -47,9 +50,15 @@ static bool has_expired(const struct view *view, const struct vip *vip)
     return vip->phase == VIP_HELD && view->core->at_ms >= vip_expiry_ms(view->core, vip);
 }
 
+static bool is_of_stopped_service(const struct core *core, const struct vip *vip)
+{
+    return vip->phase == VIP_FREE && vip->service != NONE &&
+           stop_request_excuses(core, core_service(core, vip->service));
+}
+
 enum vip_phase view_vip_phase(const struct view *view, const struct vip *vip)
 {
-    if (site_vip_is_unused(view->core, vip))
+    if (site_vip_is_unused(view->core, vip) || is_of_stopped_service(view->core, vip))
         return VIP_UNUSED;
     enum sighting sighting =
         view->loss.is_lost && vip->holder != NONE ? leaderless_vip(view, vip) : SIGHTING_UNKNOWN;
@@ -67,6 +76,8 @@ bool view_vip_is_in_place(const struct view *view, const struct vip *vip)
 const char *view_vip_help(const struct view *view, int32_t i, char text[LINE_SIZE])
 {
     const struct vip *vip = core_vip(view->core, i);
+    if (is_of_stopped_service(view->core, vip))
+        return _("its service is stopped on request");
     if (view_vip_phase(view, vip) == vip->phase || vip->phase == VIP_FREE)
         return core_vip_help(view->core, i, text);
     if (!view->loss.is_lost)
@@ -84,7 +95,7 @@ enum rule view_service_rule(const struct view *view, int32_t service, char text[
     for (uint32_t i = 0; i < count; i++) {
         if (list[i].decides) {
             text_copy(text, LINE_SIZE, list[i].text);
-            if (view->loss.is_lost)
+            if (view->loss.is_lost && !core_service(view->core, service)->is_stopped)
                 leaderless_describe(view, service, text);
             return list[i].rule;
         }
