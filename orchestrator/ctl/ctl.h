@@ -306,6 +306,7 @@ int ask_failover(const struct ctl *ctl);
 int ask_switchover(const struct ctl *ctl);
 int ask_failback(const struct ctl *ctl);
 int ask_restart(const struct ctl *ctl);
+int ask_stop(const struct ctl *ctl); /* stop or start */
 int ask_recheck(const struct ctl *ctl);
 int ask_cutover(const struct ctl *ctl); /* adopt or hand-back */
 int ask_drain(const struct ctl *ctl);

@@ -68,6 +68,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/ask_pause.c \
 	orchestrator/ctl/commands/ask_restart.c \
 	orchestrator/ctl/commands/ask_roll.c \
+	orchestrator/ctl/commands/ask_stop.c \
 	orchestrator/ctl/commands/show_sources.c \
 	orchestrator/ctl/commands/prometheus_sd.c \
 	orchestrator/ctl/commands/public.c \

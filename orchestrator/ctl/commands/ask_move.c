@@ -97,7 +97,8 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
         const json_t *service =
             json_find(json_object_get(status, "services"), "name", move->service);
         const char *phase = json_text(service, "phase"), *active = json_text(service, "active");
-        bool is_over = service == NULL || (strcmp(phase, "steady") == 0 && !may_move_back(service));
+        bool is_over = service == NULL || strcmp(phase, "stopped") == 0 ||
+                       (strcmp(phase, "steady") == 0 && !may_move_back(service));
         bool is_chosen = move->to != NULL && strcmp(active, move->to) == 0; /* See rule 47. */
         bool has_moved =
             is_over && active[0] != '\0' && (strcmp(active, move->before) != 0 || is_chosen);
@@ -243,7 +244,8 @@ static bool is_active_on(const json_t *service, const char *node)
 static bool is_moving(const json_t *service)
 {
     const char *phase = json_text(service, "phase");
-    return (strcmp(phase, "steady") != 0 && strcmp(phase, "placing") != 0) ||
+    return (strcmp(phase, "steady") != 0 && strcmp(phase, "placing") != 0 &&
+            strcmp(phase, "stopped") != 0) ||
            may_move_back(service);
 }
 

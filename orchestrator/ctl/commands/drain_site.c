@@ -35,7 +35,7 @@ static struct progress count_services(const struct ctl *ctl, const json_t *statu
     struct progress progress = {0, 0};
     FOR_EACH_JSON (service, json_object_get(status, "services")) {
         const char *phase = json_text(service, "phase");
-        if (!is_pending(ctl, service))
+        if (!is_pending(ctl, service) || strcmp(phase, "stopped") == 0)
             continue;
         progress.pending++;
         progress.moving += strcmp(phase, "steady") != 0 && strcmp(phase, "placing") != 0;

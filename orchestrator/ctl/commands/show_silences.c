@@ -97,6 +97,10 @@ static void print_commands(const json_t *status, const char *name, bool has_prob
         print_command("ack", silenced, " --off", "notify the recipients again");
     else if (has_problem)
         print_command("ack", name, "", "you handle it: no further notifications");
+    const json_t *stop = json_object_get(thing, "stop");
+    const char *asked = json_text(stop, "with")[0] != '\0' ? json_text(stop, "with") : name;
+    if (json_object_get(stop, "author") != NULL)
+        print_command("start", asked, "", "end the stop");
     if (json_flag(thing, "downtime"))
         print_command("downtime", silenced, " --off", "notify the recipients again");
     else

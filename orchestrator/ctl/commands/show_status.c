@@ -197,7 +197,8 @@ static void print_rows(const struct ctl *ctl, const json_t *status, const char *
     table_begin(&table, ctl, columns);
     size_t well = 0, bad = 0, shown = 0, total = count_rows(status, key);
     for (size_t i = 0; rows != NULL && i < json_array_size(array); i++) {
-        bool is_quiet = row_is_well(rows[i]) && !json_flag(rows[i], "maintenance");
+        bool is_quiet = row_is_well(rows[i]) && !json_flag(rows[i], "maintenance") &&
+                        json_object_get(rows[i], "stop") == NULL;
         size_t *kind = is_quiet ? &well : &bad;
         if (++*kind > SHORT_MAX && ctl->format != FORMAT_WIDE)
             continue;

@@ -166,7 +166,7 @@ static int why_service(const struct ctl *ctl, const json_t *status, const char *
     const json_t *service = json_array_get(json_object_get(why, "services"), 0);
     const char *active = json_text(service, "active");
     printf("%s: ", name);
-    out_state(ctl, json_text(service, "state"));
+    out_state(ctl, service_state(service));
     printf(" for %s, %s%s, %s\n\n", out_age(json_object_get(service, "since"), age),
            active[0] != '\0' ? "active on " : "no active member", active,
            json_text(service, "phase"));

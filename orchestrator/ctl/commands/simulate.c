@@ -2,6 +2,7 @@
  * a move is a forecast of it. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/output/columns.h"
 #include "orchestrator/ctl/output/terminal.h"
 
 #include <stdio.h>
@@ -32,7 +33,7 @@ static void print_services(const struct ctl *ctl, const json_t *services)
         const char *active = json_text(service, "active");
         long long rule = json_number(service, "rule");
         printf("%s would be ", json_text(service, "name"));
-        out_state(ctl, json_text(service, "state"));
+        out_state(ctl, service_state(service));
         printf(" and %s%s (", active[0] != '\0' ? "active on " : "have no active member", active);
         if (rule != 0)
             printf("rule %lld, %s: ", rule, json_text(service, "rule_name"));

@@ -75,7 +75,10 @@ static void look_at_node(struct obstacles *o, const char *name)
 static void look_at_service(struct obstacles *o)
 {
     const char *phase = json_text(o->service, "phase");
-    if (strcmp(phase, "steady") != 0)
+    const json_t *stop = json_object_get(o->service, "stop");
+    if (stop != NULL)
+        add(o, "it is not running (%s)", json_text(stop, "text"));
+    else if (strcmp(phase, "steady") != 0)
         add(o, "a recovery of it is in progress (%s); try again afterwards", phase);
     else if (!is_ok(o->service))
         add(o, "it is %s; see 'ephorctl why %s'", json_text(o->service, "state"), o->name);

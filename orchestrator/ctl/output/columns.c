@@ -26,10 +26,19 @@ const char *member_state(const json_t *member)
     return json_flag(member, "idle") ? "stopped" : json_text(member, "state");
 }
 
+const char *service_state(const json_t *service)
+{
+    const char *stage = json_text(json_object_get(service, "stop"), "stage");
+    bool is_stopped =
+        strcmp(stage, "stopped") == 0 || json_text(service, "stopped_with")[0] != '\0';
+    return is_stopped ? "stopped" : json_text(service, "state");
+}
+
 static void cell_serving(struct cell *cell)
 {
+    const char *state = is_member(cell->row) ? member_state(cell->row) : service_state(cell->row);
     cell_state(cell);
-    if (cell->is_raw || !json_flag(cell->row, "idle"))
+    if (cell->is_raw || strcmp(state, "stopped") != 0)
         return;
     cell->value = out_state_word("stopped");
     cell->colour = out_state_colour("stopped");
@@ -79,7 +88,9 @@ static void cell_service_note(struct cell *cell)
     const json_t *row = cell->row;
     const char *phase = json_text(row, "phase"), *step = json_text(row, "step");
     const char *unready = json_text(row, "unready_reason");
-    if (!is_member(row))
+    if (json_object_get(row, "stop") != NULL)
+        cell->value = json_text(json_object_get(row, "stop"), "text");
+    else if (!is_member(row))
         cell->value = strcmp(phase, "steady") != 0 ? phase : json_text(row, "reason");
     else if (strcmp(step, "idle") != 0)
         cell->value = step;

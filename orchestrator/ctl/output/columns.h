@@ -18,7 +18,8 @@ bool row_is_well(const json_t *row);
  * out of memory. Borrowed from the array. */
 const json_t **worst_first(const json_t *array);
 
-/* Its state for people: one that is not to run has "stopped". */
+/* Their states for people: one that is not to run has "stopped". */
+const char *service_state(const json_t *service);
 const char *member_state(const json_t *member);
 
 #endif
