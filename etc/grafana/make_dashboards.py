@@ -100,12 +100,14 @@ def service():
     one = 'service=~"$service"'
     checks = 'check=~"$service/.+"'
     state = agreed("service", "ephor_service_state_code", one)
+    stopped = agreed("service", "ephor_service_stopped", one)
     its_vips = f"""on (cluster, instance, vip) {of("ephor_check_info", f'{one}, vip!=""')}"""
     problems = agreed("object, kind", "ephor_diagnosis", 'object=~"$service( on .+|/.+)?"')
     board.row("$service", repeat="service")
     board.add(
         4,
-        stat("State", "By decision of the quorum.", state, mappings=STATES),
+        stat("State", "By decision of the quorum.", f"4 * {stopped} or {state}",
+             mappings=[*STATES, *words((4, "stopped", PLAIN))]),
         stat("Serves on", "The node on which the service is active; for active/active services, all of them.",
              f"{agreed('node', 'ephor_member_role', f'{one}, {ACTIVE}')} == 1",
              legend="{{node}}", nothing="no node", colors=steps(OK)),

@@ -12,9 +12,10 @@ groups:
             ephor_service_state_code and on (cluster, instance)
             (ephor_raft_has_leader == 1 or on (cluster) ephor_raft_has_leader))
 
-      # 1 unless it is down. A service of which nobody knows anything is not counted as down.
+      # 1 unless it is down. A service of which nobody knows anything is not counted as down, and one that is
+      # stopped on request has no sample.
       - record: cluster_service:ephor_service_up:bool
-        expr: cluster_service:ephor_service_state_code:max != bool 2
+        expr: (cluster_service:ephor_service_state_code:max != bool 2) unless on (cluster, service) ephor_service_stopped
 
       # How many services are in each state.
       - record: cluster_state:ephor_services:count

@@ -213,6 +213,19 @@ groups:
             Ephor has not restored it yet, or is not allowed to. First: run 'ephorctl why
             {{ $labels.service }}'.
 
+      - alert: EphorStopFailed
+        expr: |-
+          max by (cluster, service) (
+            ephor_service_stop_failed and on (cluster, instance)
+            (ephor_raft_has_leader == 1 or on (cluster) ephor_raft_has_leader)) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.service }} was asked to stop, but may still run'
+          description: >-
+            Its stop has failed, or its node is unreachable. First: run 'ephorctl why
+            {{ $labels.service }}'.
+
       - alert: EphorRedundancyLost
         expr: |-
           (
@@ -221,6 +234,7 @@ groups:
               (ephor_raft_has_leader == 1 or on (cluster) ephor_raft_has_leader))) < 2
           )
           and count by (cluster, service) (count by (cluster, service, node) (ephor_member_ready)) >= 2
+          unless on (cluster, service) ephor_service_stopped
         for: 5m
         labels: {severity: warning}
         annotations:

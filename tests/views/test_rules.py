@@ -25,7 +25,9 @@ CONTROLLERS = ("c1", "c2", "c3")
 YEAR = 365 * 86400
 
 # What one controller exports while all is well. c1 leads, n1 serves. @: its own name.
+ABSENT = None
 WELL = {
+    "ephor_service_stopped{service='web'}": ABSENT, "ephor_service_stop_failed{service='web'}": ABSENT,
     "up{job='ephor'}": 1,
     "ephor_build_info{}": 1,
     "ephor_raft_has_leader{}": 1,
@@ -113,6 +115,9 @@ CASES = {
     "a service has a warning": (10, ALL, {"ephor_service_state_code{service='web'}": 1}, set()),
     "nobody could take over": (6, ALL, {"ephor_member_ready{service='web',node='n2'}": 0},
                                {"EphorRedundancyLost"}),
+    "it is stopped": (6, ALL, {"ephor_member_ready{service='web',node='n2'}": 0,
+                               "ephor_service_stopped{service='web'}": 1}, set()),
+    "it cannot be stopped": (2, ALL, {"ephor_service_stop_failed{service='web'}": 1}, {"EphorStopFailed"}),
     "it moves": (2, ALL, {"ephor_failovers_total{service='web',result='ok'}": 1}, {"EphorFailover"}),
     "it moved some time ago": (20, ALL, {"ephor_failovers_total{service='web',result='ok'}": 1}, set()),
     "it cannot be moved": (2, ALL, {"ephor_failovers_total{service='web',result='failed'}": 1},
@@ -141,6 +146,8 @@ def series(name, controller):
 
 
 def values(well, changed):
+    if well is ABSENT:
+        return f"_x{BEGIN} " + ("_" if changed in (None, NO_ANSWER) else f"{changed}+0x{MINUTES}")
     if isinstance(well, str):  # a counter that goes on
         return well if changed is None else changed
     if changed is None:
