@@ -89,6 +89,7 @@ import routed  # noqa: E402,F401
 import setup_warnings  # noqa: E402,F401
 import shutdown  # noqa: E402,F401
 import sites  # noqa: E402,F401
+import stop_requests  # noqa: E402,F401
 import stopping  # noqa: E402,F401
 import told  # noqa: E402,F401
 import translated  # noqa: E402,F401
