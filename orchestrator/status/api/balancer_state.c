@@ -42,7 +42,7 @@ static bool is_stopped_there(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     return core_service(core, m->service)->is_stopped &&
            (!core_is_active(core, member) || ledger_instance_of(core, member)->is_halted ||
-            m->step == STEP_HALTING);
+            ledger_running(m) == COMMAND_HALT);
 }
 
 /* Maintenance takes nobody's last member away. */
