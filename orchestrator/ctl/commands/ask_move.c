@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/words.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/output/columns.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdio.h>
@@ -46,7 +47,7 @@ static int ask(const struct ctl *ctl, const json_t *service, const struct move *
     char word[WORD_SIZE], encoded[3 * WORD_SIZE], query[4 * WORD_SIZE];
     if (!ctl->is_json) {
         printf("%s is ", move->service);
-        out_state(ctl, json_text(service, "state"));
+        out_state(ctl, service_state(service));
         printf(" and %s%s. What will happen:\n",
                move->before[0] != '\0' ? "active on " : "has no active member", move->before);
         text_format(word, sizeof(word), "%s%s%s", move->service, move->to == NULL ? "" : "@",
