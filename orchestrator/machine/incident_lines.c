@@ -24,6 +24,14 @@ static bool is_moving(const struct core *core, const struct service *s)
     return ledger_progress(s) < GOAL_SERVING || spreads_address(core, s, VIP_RELEASING);
 }
 
+/* A follower gets its first place by the rule of its group. */
+static bool is_placed(const struct core *core, const struct service *s)
+{
+    return ledger_was_moved_by(s, RULE_PLACE) ||
+           (core->rules >= RULES_PLANNER && ledger_was_moved_by(s, RULE_TOGETHER) &&
+            ledger_goal(s).origin == NONE);
+}
+
 /* A move without addresses and commands begins and ends in one entry. */
 static bool is_moved_automatically(const struct core *core, const struct service *s,
                                    int32_t last_node)
@@ -31,14 +39,14 @@ static bool is_moved_automatically(const struct core *core, const struct service
     bool has_moved =
         last_node != NONE && s->active != NONE && core_member(core, s->active)->node != last_node;
     return (has_moved || is_moving(core, s)) && !ledger_was_moved_by(s, RULE_OPERATOR) &&
-           !ledger_was_moved_by(s, RULE_PLACE);
+           !is_placed(core, s);
 }
 
 /* A service has no clients before its first start, unless that start proves to be impossible. */
 static bool is_starting(const struct core *core, const struct service *s, bool was_active)
 {
     if (ledger_is_moving(s))
-        return ledger_was_moved_by(s, RULE_PLACE);
+        return is_placed(core, s);
     if (!s->is_spread && s->active != NONE)
         return false;
     bool has_failed = s->member_count == 0 || s->rule == RULE_NO_CANDIDATE;

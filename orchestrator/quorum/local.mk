@@ -16,6 +16,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/proposals.c orchestrator/quorum/proposals.h \
 	orchestrator/quorum/quorum.c orchestrator/quorum/quorum.h \
 	orchestrator/quorum/quorum_main.c \
+	orchestrator/quorum/plan_work.c orchestrator/quorum/plan_work.h \
 	orchestrator/quorum/roll_work.c orchestrator/quorum/roll_work.h \
 	orchestrator/quorum/members/certificate.c orchestrator/quorum/members/certificate.h \
 	orchestrator/quorum/members/cluster.c orchestrator/quorum/members/cluster.h \

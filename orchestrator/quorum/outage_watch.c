@@ -53,7 +53,7 @@ static bool is_stranded(const struct core *core, const struct vip *vip)
     if (vip->holder != NONE)
         return node_is_unreachable(core_node(core, vip->holder));
     const struct service *s = vip->service == NONE ? NULL : core_service(core, vip->service);
-    return s != NULL && !s->is_observed && !s->is_spread && s->active == NONE;
+    return s != NULL && !s->is_observed && !s->is_spread && !s->is_stopped && s->active == NONE;
 }
 
 static void add_nodes(const struct machine *machine, bool only_stranded, struct host_list *list)

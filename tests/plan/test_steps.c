@@ -26,6 +26,20 @@ static const struct {
     {STARTING, ACTION_ABANDON, NONE, false},     {STARTING, ACTION_GIVE_UP, NONE, true},
 };
 
+TEST(nothing_starts_while_another_instance_is_being_stopped, .rows = 2)
+{
+    stack_open((struct stack){.is_group = false});
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_STOP, "n1");
+    b.effects.is_logged = true;
+    bench_done(&b, ORDER_RELEASE, "n1");
+    if (_i == 1)
+        core_member(b.core, WEB_N1)->step = STEP_STOPPING;
+    ck_assert_int_eq(
+        ledger_accept(b.core, &(struct plan_step){.action = ACTION_START, .service = WEB}, NULL),
+        _i == 0);
+}
+
 TEST(a_step_has_to_fit_the_state, .rows = COUNT_OF(steps))
 {
     const struct plan_step step = {

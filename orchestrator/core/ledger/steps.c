@@ -6,6 +6,7 @@
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
@@ -78,6 +79,7 @@ static bool may_start(const struct core *core, const struct plan_step *step)
 {
     return has_left_others(core, step) && move_is_released(core, step->service) &&
            !has_rival(core, core_service(core, step->service)->target) &&
+           !unconfirmed_stop_comes_first(core, core_service(core, step->service)) &&
            !move_needs_compare(core, step->service);
 }
 

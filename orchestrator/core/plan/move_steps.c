@@ -121,9 +121,12 @@ static bool check_reason(struct move *m)
 {
     bool is_for_others = m->goal.rule == RULE_ORDERED &&
                          (m->goal.member == m->goal.origin || m->goal.member == NONE);
-    if (m->goal.origin == NONE ||
-        core_member_more(m->core, core_member(m->core, m->goal.origin))->avoid_until_ms >
-            m->core->at_ms ||
+    if (m->goal.origin == NONE)
+        return false;
+    /* An instance that has failed to start, or was fenced, is not as it was before the goal. */
+    const struct member_more *origin =
+        core_member_more(m->core, core_member(m->core, m->goal.origin));
+    if (origin->avoid_until_ms > m->core->at_ms || origin->unconfirmed_stop_ms != 0 ||
         !(is_for_others ? order_find_going(m->core, m->service).service == NONE : has_recovered(m)))
         return false;
     rule_decide(m->d, NULL, m->goal.rule, "its reason has passed");

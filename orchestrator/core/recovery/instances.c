@@ -253,7 +253,8 @@ static bool is_surplus(const struct core *core, int32_t member)
     if (s->is_observed || !service_has_stop(s) || member == s->active || member == target)
         return false;
     if (s->active == NONE && target == NONE)
-        return head != m->service && is_surplus(core, dependency_member_on(core, head, m->node));
+        return s->is_stopped ||
+               (head != m->service && is_surplus(core, dependency_member_on(core, head, m->node)));
     return !instances_is_heir(core, member);
 }
 

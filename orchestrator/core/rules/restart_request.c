@@ -64,6 +64,8 @@ static int32_t find_requested(const struct core *core, const struct fact *f,
                                             : s->active;
     if (member == NONE && node[0] != '\0')
         journal_reply(effects, false, "%s has no member on a node '%s'", name, node);
+    else if (member == NONE && s->is_stopped)
+        journal_reply(effects, false, "%s is stopped on request; 'ephorctl start' ends that", name);
     else if (member == NONE)
         journal_reply(effects, false, "%s has no single active member: name the node", name);
     return member;

@@ -111,7 +111,7 @@ static void fill_command(struct order_list *list, const struct order *order, Eph
     list->is_cut |= service == NULL;
     const Ephor__Action *action =
         service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
-    bool is_of_agent = action == NULL && service != NULL &&
+    bool is_of_agent = (action == NULL || action->n_argv == 0) && service != NULL &&
                        (order->kind == ORDER_START || order->kind == ORDER_STOP) &&
                        core_service(quorum_newest(list->quorum)->core, order->service)->is_clone;
     fill_action(is_of_agent ? service->restart : action, to);
