@@ -53,6 +53,7 @@ void successor_close(struct successor *s)
     shared_bytes_drop(s->shared);
     shared_bytes_drop(s->written);
     free(s->core);
+    free(s->fates);
     *s = (struct successor){.core = NULL};
 }
 
@@ -151,6 +152,7 @@ struct shared_bytes *successor_activate(struct machine *machine, struct successo
         free(machine->core);
     ephor__policy__free_unpacked(machine->policy, NULL);
     free(machine->service_places);
+    free(s->fates);
     machine->core = s->core;
     machine->policy = s->packed.few;
     machine->service_places = policy_service_places(&s->shared->bytes);
@@ -366,7 +368,7 @@ static void append_nodes(struct successor *s, const struct machine *machine,
     core_adopt_appended(s->core, &before, &tick, effects);
 }
 
-static bool carry_state(struct successor *s, const struct machine *machine, const Ephor__Fact *fact,
+static bool carry_state(struct successor *s, struct machine *machine, const Ephor__Fact *fact,
                         struct effects *effects, char *refusal)
 {
     if (s->core == NULL) {
@@ -388,8 +390,42 @@ static bool carry_state(struct successor *s, const struct machine *machine, cons
     s->core->policy_file =
         policy_digest_number(fact->body_case == EPHOR__FACT__BODY_POLICY ? fact->policy->digest
                                                                          : machine->policy_digest);
+    if (machine->core != NULL && core_may_adopt(s->core, machine->core, refusal))
+        s->fates = former_definitions_adopt(machine, s->core, &s->shared->bytes);
     return core_adopt(s->core, machine->core, machine->index, fact->at_ms, fact->wall_ms, effects,
                       refusal);
+}
+
+static void journal_consequence(void *effects, const struct consequence *c)
+{
+    journal_add(effects, c->kind == CONSEQUENCE_UNMANAGED ? SEVERITY_WARNING : SEVERITY_INFO,
+                EVENT_POLICY, c->service, "%s", c->text);
+}
+
+bool adoption_foresee(struct machine *machine, const ProtobufCBinaryData *policy,
+                      consequence_fn *report, void *data)
+{
+    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    struct effects *effects = calloc(1, sizeof(*effects));
+    struct successor s = {.core = NULL};
+    char refusal[LINE_SIZE];
+    PRE(effects != NULL);
+    effects->is_logged = true;
+    adopted.policy = *policy;
+    fact.body_case = EPHOR__FACT__BODY_POLICY;
+    fact.policy = &adopted;
+    fact.at_ms = machine->core->at_ms;
+    fact.wall_ms = machine->core->wall_ms;
+    machine->index = machine->core->index + 1;
+    machine->term = machine->core->term;
+    bool is_valid = make_successor(&s, machine, &adopted, refusal) &&
+                    (s.core == NULL || carry_state(&s, machine, &fact, effects, refusal));
+    if (s.fates != NULL)
+        consequences_list(machine->core, s.core, s.fates, report, data);
+    successor_close(&s);
+    free(effects);
+    return is_valid;
 }
 
 static void activate(struct machine *machine, struct successor *s, const Ephor__Fact *fact,
@@ -451,6 +487,8 @@ bool adoption_apply(struct machine *machine, const Ephor__Fact *fact, struct eff
         successor_close(&s);
         return false;
     }
+    if (s.fates != NULL && s.core->rules >= RULES_PLANNER)
+        consequences_list(machine->core, s.core, s.fates, journal_consequence, effects);
     activate(machine, &s, fact, effects);
     if (adopted->changes[0] != '\0')
         journal_add(effects, SEVERITY_INFO, EVENT_POLICY, machine->core->name, "by %s: %s",

@@ -3,12 +3,18 @@
 #ifndef MACHINE_ADOPTION_H
 #define MACHINE_ADOPTION_H
 
+#include "orchestrator/machine/consequences.h"
 #include "orchestrator/machine/discovery/blanks.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/machine/policy/policy_walk.h"
 
 /* Returns true if the entry has changed the policy. */
 bool adoption_apply(struct machine *machine, const Ephor__Fact *fact, struct effects *effects);
+
+/* Reports what this policy would do to running instances. Afterwards the machine can only be
+ * closed. Returns false if the policy would be refused. */
+bool adoption_foresee(struct machine *machine, const ProtobufCBinaryData *policy,
+                      consequence_fn *report, void *data);
 
 /* Makes these the discovered nodes. They may borrow from the active policy, which is freed on
  * success. */
@@ -21,6 +27,7 @@ struct successor { /* A policy that is about to become active. */
     struct packed_policy packed;
     struct core *core; /* NULL: It only appends nodes to the active policy. */
     struct appended appended;
+    uint8_t *fates; /* of former_definitions_adopt, or NULL */
 };
 
 /* The caller closes the successor if this fails, and otherwise may activate it instead. */

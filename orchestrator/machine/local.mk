@@ -13,6 +13,9 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/controller_hosts.c orchestrator/machine/controller_hosts.h \
 	orchestrator/machine/decision_diff.c orchestrator/machine/decision_diff.h \
 	orchestrator/machine/fact_message.c orchestrator/machine/fact_message.h \
+	orchestrator/machine/consequences.c orchestrator/machine/consequences.h \
+	orchestrator/machine/former_definitions.c orchestrator/machine/former_definitions.h \
+	orchestrator/machine/policy/definition.c orchestrator/machine/policy/definition.h \
 	orchestrator/machine/history.c orchestrator/machine/history.h \
 	orchestrator/machine/plan_facts.c orchestrator/machine/plan_facts.h \
 	orchestrator/machine/repair_facts.c orchestrator/machine/repair_facts.h \

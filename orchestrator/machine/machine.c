@@ -39,6 +39,7 @@ void machine_close(struct machine *machine)
     moves_close(&machine->moves);
     revocations_close(&machine->revocations);
     login_results_close(&machine->logins);
+    former_definitions_close(&machine->former_definitions);
     ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
     machine_init(machine);
 }
@@ -340,6 +341,7 @@ void machine_take(struct machine *machine, uint64_t index, uint64_t term,
     uint32_t rules = gap_facts_begin_entry(machine, term, message);
     take_fact(machine, index, term, message, effects, adopted);
     gap_facts_end_entry(machine, rules, message);
+    former_definitions_release(machine);
     effects->more_max += machine->more_lines != NULL;
     if (effects->dropped > 0)
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "journal",

@@ -9,6 +9,7 @@
 #include "orchestrator/machine/access/revocations.h"
 #include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/discovery/source_states.h"
+#include "orchestrator/machine/former_definitions.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/login_results.h"
 #include "orchestrator/machine/moves.h"
@@ -71,6 +72,7 @@ struct machine {
     uint64_t changed_index;
     struct recheck recheck;
     struct login_results logins;
+    struct former_definitions former_definitions;
     struct journal_line *more_lines; /* for the effects of an entry; NULL: none were needed */
     bool plans_itself;               /* It has no leader whose steps it could read from the log. */
     struct author authors[AUTHORS_MAX];

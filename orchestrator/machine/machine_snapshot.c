@@ -92,7 +92,8 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot.revoked_tokens = machine->revocations.keys;
         snapshot.n_revoked_tokens = machine->revocations.count;
         is_whole = notifications_to_snapshot(&machine->notifications, &snapshot) &&
-                   add_recent_past(machine, &snapshot);
+                   add_recent_past(machine, &snapshot) &&
+                   former_definitions_to_snapshot(machine, &snapshot);
         snapshot.history = messages->past_pointers;
         snapshot.n_history =
             history_to_messages(&machine->history, messages->past, messages->past_pointers);
@@ -104,6 +105,7 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
     notifications_free_snapshot(&snapshot);
     free(snapshot.timeline);
     free(snapshot.moves);
+    free(snapshot.former_definitions);
     free(snapshot.core.data);
     free(messages);
     return out;
@@ -147,6 +149,7 @@ static int validate_records(const Ephor__Snapshot *snapshot, struct errbuf *e)
 static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, struct errbuf *e)
 {
     struct notifications notifications = {.silences = NULL};
+    struct former_definitions formers = {.list = NULL};
     struct history history;
     struct successor s;
     int err = successor_restore(&s, machine, snapshot, e);
@@ -154,10 +157,13 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err = validate_records(snapshot, e);
     if (err == ERR_OK && !notifications_restore(&notifications, s.core, snapshot))
         err = err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
+    if (err == ERR_OK && !former_definitions_restore(&formers, s.core, snapshot))
+        err = err_set(e, ERR_CORRUPT, "the snapshot contains an invalid definition of a service");
     if (err == ERR_OK && restore_history(snapshot, &history) != ERR_OK)
         err = err_set(e, ERR_NOMEM, "out of memory");
     if (err != ERR_OK) {
         notifications_close(&notifications);
+        former_definitions_close(&formers);
         successor_close(&s);
         return ERR_CORRUPT;
     }
@@ -166,6 +172,8 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     machine->history = history;
     notifications_close(&machine->notifications);
     machine->notifications = notifications;
+    former_definitions_close(&machine->former_definitions);
+    machine->former_definitions = formers;
     machine->previous_policy_index = snapshot->previous_policy_index;
     renumbering_set(&machine->previous_checks, snapshot->previous_checks,
                     snapshot->n_previous_checks);

@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/distribution.h"
+#include "orchestrator/machine/policy/definition.h"
 #include "orchestrator/machine/policy/policy_duties.h"
 #include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/machine/policy/policy_sites.h"
@@ -56,10 +57,7 @@ static void fill_steps(const Ephor__Service *from, struct service *to,
     to->can_promote = is_everywhere && is_there(from->promote);
     to->can_demote = is_everywhere && is_there(from->demote);
     to->has_scores = to->can_promote && ocf_is_agent(from->promote->argv, from->promote->n_argv);
-    to->is_clone =
-        is_everywhere && (!to->can_promote || to->has_scores) &&
-        ((is_there(from->start) && is_there(from->stop)) ||
-         (is_there(from->restart) && ocf_is_agent(from->restart->argv, from->restart->n_argv)));
+    to->is_clone = definition_is_clone(from);
     if (to->can_promote)
         settings->start_timeout_ms = from->promote->timeout_ms;
     if (to->can_demote)
