@@ -65,6 +65,7 @@ struct actor {
     struct question *questions; /* the remote checks of its nodes, by hash */
     struct active_role *roles;  /* by service */
     size_t role_count;
+    Ephor__Roles *outdated; /* NULL: No instance has an earlier agent. */
     size_t question_count;
     struct position_reader *readers; /* one for each replicated service */
     size_t reader_count;

@@ -5,6 +5,7 @@
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/ocf.h"
+#include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,8 @@ void agent_roles_forget(struct actor *actor)
 {
     free(actor->roles);
     actor->roles = NULL;
+    ephor__roles__free_unpacked(actor->outdated, NULL);
+    actor->outdated = NULL;
     actor->role_count = 0;
     for (size_t i = 0; i < actor->member_count; i++)
         actor->findings[i].has_led = false;
@@ -66,9 +69,28 @@ void agent_roles_take(struct actor *actor, const Ephor__Roles *roles)
     free(actor->roles);
     actor->roles = list;
     actor->role_count = count;
+    ephor__roles__free_unpacked(actor->outdated, NULL);
+    actor->outdated = roles->n_outdated_members == 0 ? NULL : message_copy(roles);
     for (size_t i = 0; i < actor->member_count; i++)
         actor->findings[i].has_led =
             actor->findings[i].has_led && is_active(actor, &actor->findings[i]);
+}
+
+static int by_number(const void *a, const void *b)
+{
+    uint32_t left = *(const uint32_t *)a, right = *(const uint32_t *)b;
+    return left < right ? -1 : left > right;
+}
+
+const Ephor__Action *agent_find_former(const struct actor *actor, size_t member)
+{
+    const Ephor__Roles *roles = actor->outdated;
+    uint32_t key = (uint32_t)member;
+    if (roles == NULL || roles->n_former_agents != roles->n_outdated_members)
+        return NULL;
+    const uint32_t *found =
+        bsearch(&key, roles->outdated_members, roles->n_outdated_members, sizeof(key), by_number);
+    return found == NULL ? NULL : roles->former_agents[found - roles->outdated_members];
 }
 
 Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member)

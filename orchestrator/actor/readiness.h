@@ -44,6 +44,8 @@ void readiness_decline(struct actor *actor, const struct pending_order *start, c
 void agent_roles_take(struct actor *actor, const Ephor__Roles *roles);
 void agent_roles_forget(struct actor *actor); /* of another policy */
 void agent_roles_renumber(struct actor *actor, struct actor_node *const *by_previous, size_t count);
+/* Returns the agent that has started the instance on a member, if the policy has another one. */
+const Ephor__Action *agent_find_former(const struct actor *actor, size_t member);
 Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member);
 void agent_role_note(struct actor *actor, size_t member, int status); /* of "monitor" */
 

@@ -7,6 +7,7 @@
 #include "orchestrator/actor/monitor.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
+#include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/ocf.h"
@@ -242,10 +243,34 @@ bool remote_check_has_lines(const Ephor__Check *check)
     return total <= WORDS_SIZE_MAX;
 }
 
+/* A monitor has the words "agent", the service, the agent and its parameters. Until an instance is
+ * restarted, the last two are those that have started it. The caller frees the array. */
+static Ephor__Check make_former_monitor(const Ephor__Check *check, const Ephor__Action *agent)
+{
+    Ephor__Check monitor = *check;
+    monitor.argv = calloc(3 + agent->n_params, sizeof(char *));
+    PRE(monitor.argv != NULL);
+    monitor.argv[0] = check->argv[0];
+    monitor.argv[1] = check->argv[1];
+    monitor.argv[2] = agent->argv[0];
+    monitor.n_argv = 3;
+    for (size_t i = 0; i < agent->n_params; i++)
+        monitor.argv[monitor.n_argv++] = agent->params[i];
+    return monitor;
+}
+
 static bool send_words(struct actor_node *node, const struct remote_check *remote_check)
 {
     const Ephor__Check *check = remote_check->check;
+    const Ephor__Action *agent = check->kind == EPHOR__CHECK_KIND__NODE_AGENT && check->n_argv > 2
+                                     ? agent_find_former(node->actor, check->target)
+                                     : NULL;
+    Ephor__Check former = {.argv = NULL};
     char line[64];
+    if (agent != NULL && agent->n_argv > 0) {
+        former = make_former_monitor(check, agent);
+        check = remote_check_has_lines(&former) ? &former : check;
+    }
     text_format(line, sizeof(line), "%u %lld %zu", remote_check->line,
                 (long long)(remote_check->timeout_ms + 999) / 1000, check->n_argv);
     bool fits = (check->kind != EPHOR__CHECK_KIND__NODE_AGENT ||
@@ -253,6 +278,7 @@ static bool send_words(struct actor_node *node, const struct remote_check *remot
                 channel_send(node->remote_checks.channel, line);
     for (size_t i = 0; i < check->n_argv && fits; i++)
         fits = channel_send(node->remote_checks.channel, check->argv[i]);
+    free(former.argv);
     return fits;
 }
 

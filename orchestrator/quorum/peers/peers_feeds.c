@@ -268,8 +268,10 @@ static void send_policy(struct quorum *q, struct peer *peer, bool is_graft)
     if (policy->fd < 0)
         adopted.policy = policy->bytes;
     link_send(peer->link, MESSAGE_OF(ADOPTED, adopted, &adopted), policy->fd);
-    if (peer->role == EPHOR__ROLE__ACTOR)
+    if (peer->role == EPHOR__ROLE__ACTOR) {
         q->roles_digest = 0; /* it has forgotten them */
+        peers_send_former_agents(q);
+    }
     if (adopted.assignment != NULL)
         assignments_free(&assignments);
 }

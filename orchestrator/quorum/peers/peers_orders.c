@@ -5,8 +5,10 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/profile.h"
+#include "orchestrator/machine/policy/definition.h"
 #include "orchestrator/machine/policy/policy_replication.h"
 #include "orchestrator/proto/envelope.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
 #include "orchestrator/quorum/peers/peers.h"
 #include "orchestrator/quorum/quorum.h"
@@ -16,6 +18,7 @@
 #include <xxhash.h>
 
 enum { FENCES_MAX = 8 /* devices of one node */ };
+enum { ROLES_SENT = 1, ROLES_HAVE_FORMER = 2 }; /* bits of quorum.roles_digest */
 
 struct order_list {
     struct quorum *quorum;
@@ -81,15 +84,40 @@ static void fill_action(const Ephor__Action *action, Ephor__Order *to)
     to->timeout_ms = action->timeout_ms;
 }
 
-static void fill_arm(const struct machine *machine, const struct order *order, Ephor__Order *to)
+static const Ephor__Action *end_of_role(const Ephor__Service *s)
 {
+    return s->run == EPHOR__RUN_MODE__ACTIVE_ONLY ? s->stop : s->demote;
+}
+
+/* Unless the lease has a command of its own, its warden stops the instance as an order would. */
+static const Ephor__Action *find_warden_stop(struct order_list *list, const struct order *order,
+                                             const Ephor__Action *stop)
+{
+    const struct machine *machine = quorum_newest(list->quorum);
+    const struct service *s = core_service(machine->core, order->service);
+    if (!is_active_there(list, order) || ledger_progress(s) == GOAL_BETWEEN ||
+        !ledger_is_outdated(machine->core, s->active) || stop == NULL)
+        return stop;
+    Ephor__Service *active = machine_service(machine, order->service);
+    Ephor__Service *former = machine_service_for(machine, order);
+    list->orders[list->count - 1].service = former;
+    list->is_cut |= active == NULL || former == NULL;
+    if (!list->is_cut && end_of_role(active) != NULL && message_equals(end_of_role(active), stop))
+        stop = end_of_role(former);
+    ephor__service__free_unpacked(active, NULL);
+    return stop;
+}
+
+static void fill_arm(struct order_list *list, const struct order *order, Ephor__Order *to)
+{
+    const struct machine *machine = quorum_newest(list->quorum);
     const struct service *s = core_service(machine->core, order->service);
     const Ephor__Vip *vip =
         machine->policy->vips[core_service_more(machine->core, s)->role_vip - 1];
     to->address = vip->address;
     to->interface = vip->interface;
     to->role = vip->role;
-    fill_action(vip->role->stop, to);
+    fill_action(find_warden_stop(list, order, vip->role->stop), to);
 }
 
 /* The policy has only the restart of an agent that runs everywhere. */
@@ -106,7 +134,7 @@ static void set_verb(struct order_list *list, const struct order *order, Ephor__
 
 static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
 {
-    Ephor__Service *service = machine_service(quorum_newest(list->quorum), order->service);
+    Ephor__Service *service = machine_service_for(quorum_newest(list->quorum), order);
     list->orders[list->count - 1].service = service;
     list->is_cut |= service == NULL;
     const Ephor__Action *action =
@@ -286,7 +314,7 @@ static void add_order(void *data, const struct order *order)
     if (order->kind == ORDER_FENCE)
         fill_fence(list, order, to);
     else if (order->kind == ORDER_ARM)
-        fill_arm(quorum_newest(list->quorum), order, to);
+        fill_arm(list, order, to);
     else if (order->kind == ORDER_DETACH)
         fill_action(
             policy_replication_of(quorum_newest(list->quorum)->policy, (size_t)order->service)
@@ -443,6 +471,7 @@ void peers_send_orders(struct quorum *q, bool always)
     const struct core *core = quorum_newest(q)->core;
     bool keeps_leases =
         q->is_leading || (always && (q->pair.is_leaderless || engine_fresh_since(q->engine) > 0));
+    peers_send_former_agents(q);
     if (q->actor.link == NULL || !keeps_leases || core == NULL)
         return;
     struct order_list list = {.quorum = q};
@@ -469,6 +498,34 @@ static bool has_role(const struct service *s)
            (s->run == RUN_ACTIVE || s->can_promote);
 }
 
+/* The monitor of the active definition would not find these instances. Returns false if there is no
+ * memory. */
+static bool list_former_agents(const struct machine *machine, Ephor__Roles *roles)
+{
+    const struct former_definitions *set = &machine->former_definitions;
+    size_t room = 1;
+    for (size_t i = 0; i < set->count; i++)
+        room += (size_t)core_service(machine->core, set->list[i].service)->member_count;
+    roles->outdated_members = calloc(room, sizeof(uint32_t));
+    roles->former_agents = calloc(room, sizeof(void *));
+    if (roles->outdated_members == NULL || roles->former_agents == NULL)
+        return false;
+    for (size_t i = 0; i < set->count; i++) {
+        const struct service *s = core_service(machine->core, set->list[i].service);
+        if (i > 0 && set->list[i - 1].service == set->list[i].service)
+            continue;
+        for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++) {
+            const Ephor__Service *former = former_definition_of(machine, m);
+            const Ephor__Action *agent = former == NULL ? NULL : definition_find_agent(former);
+            if (agent == NULL)
+                continue;
+            roles->outdated_members[roles->n_outdated_members++] = (uint32_t)m;
+            roles->former_agents[roles->n_former_agents++] = (Ephor__Action *)(uintptr_t)agent;
+        }
+    }
+    return true;
+}
+
 /* Followers' actors ask resource agents, too. */
 void peers_send_roles(struct quorum *q)
 {
@@ -488,12 +545,27 @@ void peers_send_roles(struct quorum *q)
         roles.services[roles.n_services++] = (uint32_t)i;
         roles.nodes[roles.n_nodes++] = (uint32_t)core_member(core, s->active)->node;
     }
+    bool is_whole = q->catch_up.is_running || list_former_agents(quorum_newest(q), &roles);
+    uint64_t seed =
+        XXH3_64bits_withSeed(roles.outdated_members, roles.n_outdated_members * sizeof(uint32_t),
+                             q->machine.policy_index);
     /* with their number: the first service on the first node is all zeros, like none */
     uint64_t digest = XXH3_64bits_withSeed(roles.services, 2 * room * sizeof(roles.services[0]),
-                                           q->machine.policy_index + roles.n_services) |
-                      1;
-    if (digest != q->roles_digest)
+                                           seed + roles.n_services);
+    digest = (digest & ~(uint64_t)ROLES_HAVE_FORMER) | ROLES_SENT |
+             (roles.n_former_agents > 0 ? ROLES_HAVE_FORMER : 0);
+    if (is_whole && digest != q->roles_digest)
         link_send(q->actor.link, MESSAGE_OF(ROLES, roles, &roles), -1);
-    q->roles_digest = digest;
+    q->roles_digest = is_whole ? digest : 0;
+    free(roles.outdated_members);
+    free(roles.former_agents);
     free(roles.services);
+}
+
+/* Roles are sent with the next beat, but a monitor with the wrong agent would fail until then. */
+void peers_send_former_agents(struct quorum *q)
+{
+    if (quorum_newest(q)->former_definitions.count > 0 ||
+        (q->roles_digest & ROLES_HAVE_FORMER) != 0)
+        peers_send_roles(q);
 }
