@@ -77,7 +77,10 @@ Ephor__Service *machine_service_for(const struct machine *machine, const struct 
     Ephor__Service *service = machine_service(machine, order->service);
     int32_t member = dependency_member_on(machine->core, order->service, order->node);
     const Ephor__Service *former = member == NONE ? NULL : former_definition_of(machine, member);
-    if (service != NULL && former != NULL)
+    if (service == NULL)
+        return NULL;
+    definition_complete(service);
+    if (former != NULL)
         definition_restore(service, former);
     return service;
 }

@@ -34,7 +34,6 @@ const Ephor__Action *definition_find_agent(const Ephor__Service *service)
 
 /* ---------------------------------------------------------------- comparison */
 
-/* The policy has only the restart of an agent that runs everywhere. */
 static const Ephor__Action *or_agent(const Ephor__Service *service, const Ephor__Action *own)
 {
     return is_there(own) ? own : definition_find_agent(service);
@@ -114,28 +113,35 @@ static void restore_action(Ephor__Action **action, const Ephor__Service *former,
     Ephor__Action *copy = message_copy(from);
     if (!is_there(own))
         message_set_text(&copy->argv[1], verb);
-    if (*action != NULL)
+    if (is_there(*action))
         copy->timeout_ms = (*action)->timeout_ms;
     ephor__action__free_unpacked(*action, NULL);
     *action = copy;
 }
 
+void definition_complete(Ephor__Service *service)
+{
+    if (!definition_is_clone(service) || !is_agent(service->restart))
+        return;
+    Ephor__Action **actions[] = {&service->start, &service->stop};
+    for (size_t i = 0; i < 2; i++)
+        if (!is_there(*actions[i]))
+            restore_action(actions[i], service, NULL, i == 0 ? "start" : "stop");
+}
+
 void definition_restore(Ephor__Service *service, const Ephor__Service *former)
 {
-    bool has_own_start = service->start != NULL, has_own_stop = service->stop != NULL;
-    restore_action(&service->start, former, former->start, "start");
-    restore_action(&service->stop, former, former->stop, "stop");
-    if (service->restart != NULL && service->start != NULL && !has_own_start)
-        service->start->timeout_ms = service->restart->timeout_ms;
-    if (service->restart != NULL && service->stop != NULL && !has_own_stop)
-        service->stop->timeout_ms = service->restart->timeout_ms;
-    if (service->restart != NULL)
-        restore_action(&service->restart, former, former->restart, "restart");
-    if (service->restart_active != NULL)
-        restore_action(&service->restart_active, former, former->restart_active,
-                       "restart-promoted");
-    if (service->promote != NULL)
-        restore_action(&service->promote, former, former->promote, "promote");
-    if (service->demote != NULL)
-        restore_action(&service->demote, former, former->demote, "demote");
+    const struct {
+        Ephor__Action **action;
+        const Ephor__Action *own;
+        const char *verb;
+    } steps[] = {{&service->start, former->start, "start"},
+                 {&service->stop, former->stop, "stop"},
+                 {&service->restart, former->restart, "restart"},
+                 {&service->restart_active, former->restart_active, "restart-promoted"},
+                 {&service->promote, former->promote, "promote"},
+                 {&service->demote, former->demote, "demote"}};
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++)
+        if (is_there(*steps[i].action))
+            restore_action(steps[i].action, former, steps[i].own, steps[i].verb);
 }

@@ -20,6 +20,10 @@ bool definition_differs(const Ephor__Service *old, const Ephor__Service *fresh);
 bool definition_has_other_start(const Ephor__Service *old, const Ephor__Service *fresh);
 bool definition_has_other_stop(const Ephor__Service *old, const Ephor__Service *fresh);
 
+/* The policy has only the restart of an agent that runs everywhere. This adds the start and the
+ * stop to a service that owns its memory. */
+void definition_complete(Ephor__Service *service);
+
 /* Gives a service that owns its memory the commands of `former` for its instances. It keeps its
  * hooks, and its timeouts, on which the deadlines of orders are based. */
 void definition_restore(Ephor__Service *service, const Ephor__Service *former);

@@ -120,31 +120,13 @@ static void fill_arm(struct order_list *list, const struct order *order, Ephor__
     fill_action(find_warden_stop(list, order, vip->role->stop), to);
 }
 
-/* The policy has only the restart of an agent that runs everywhere. */
-static void set_verb(struct order_list *list, const struct order *order, Ephor__Order *to)
-{
-    char **argv = list->orders[list->count - 1].argv = calloc(2, sizeof(char *));
-    list->is_cut |= argv == NULL;
-    if (argv == NULL || to->n_argv != 2)
-        return;
-    argv[0] = to->argv[0];
-    argv[1] = (char *)(uintptr_t)order_kind_name(order->kind);
-    to->argv = argv;
-}
-
 static void fill_command(struct order_list *list, const struct order *order, Ephor__Order *to)
 {
     Ephor__Service *service = machine_service_for(quorum_newest(list->quorum), order);
     list->orders[list->count - 1].service = service;
     list->is_cut |= service == NULL;
-    const Ephor__Action *action =
-        service == NULL ? NULL : action_of(service, order->kind, is_active_there(list, order));
-    bool is_of_agent = (action == NULL || action->n_argv == 0) && service != NULL &&
-                       (order->kind == ORDER_START || order->kind == ORDER_STOP) &&
-                       core_service(quorum_newest(list->quorum)->core, order->service)->is_clone;
-    fill_action(is_of_agent ? service->restart : action, to);
-    if (is_of_agent)
-        set_verb(list, order, to);
+    if (service != NULL)
+        fill_action(action_of(service, order->kind, is_active_there(list, order)), to);
 }
 
 /* Its command, then the name and the address of the primary's node. */
