@@ -12,11 +12,38 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/reasons.h"
+#include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 
-/* The others go first, one at a time, and all stay if the new definition does not work on one. */
+/* Is a clone that requires this member's service stopped or starting on the same node? One that
+ * waits for something else would not return any sooner. */
+static bool has_returning_user(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    struct tie_walk walk;
+    if (core_service(core, m->service)->can_promote || core_service(core, m->service)->vips != NONE)
+        return false; /* Its dependants need the service, and not this instance. */
+    tie_walk_begin(&walk, core, m->service, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        int32_t user = s->is_clone ? dependency_member_on(core, i, m->node) : NONE;
+        struct decision unused = {.wake_ms = NEVER_MS};
+        if (user == NONE || s->is_stopped || pause_of(core, i) != NULL)
+            continue;
+        struct missing missing = order_find_missing(core, i, m->node, &unused);
+        if (ledger_is_busy(core_member(core, user)) ||
+            (ledger_instance_of(core, user)->is_halted &&
+             (missing.service == NONE || missing.is_coming)))
+            return true;
+    }
+    return false;
+}
+
+/* The others go first, one at a time, and all stay if the new definition does not work on one. An
+ * instance that is down, or was demoted for this, does not wait for its turn. */
 bool plan_may_renew(const struct core *core, int32_t member, struct decision *d)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
@@ -25,13 +52,18 @@ bool plan_may_renew(const struct core *core, int32_t member, struct decision *d)
         rule_wake(d, again_ms);
         return false;
     }
+    bool is_demoted = s->can_promote && ledger_was_moved_by(s, RULE_REDEFINED) &&
+                      ledger_progress(s) == GOAL_BETWEEN && ledger_goal(s).origin == member;
+    if (is_demoted || core_member(core, member)->verdict == STATE_CRITICAL)
+        return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        bool is_renewed = !ledger_is_outdated(core, i);
         if (i == member || !node_is_reached(core_node(core, m->node)))
             continue;
-        if (ledger_is_busy(m) || (is_renewed && !m->has_worked) ||
-            (!is_renewed && s->active == member && ledger_instance_of(core, i)->failed_halts == 0))
+        bool goes_first = s->active == member && ledger_instance_of(core, i)->failed_halts == 0;
+        bool works = m->has_worked && m->verdict <= STATE_WARNING;
+        if (ledger_is_busy(m) ||
+            (ledger_is_outdated(core, i) ? goes_first : !works || has_returning_user(core, i)))
             return false;
     }
     return true;
