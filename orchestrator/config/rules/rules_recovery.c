@@ -137,6 +137,16 @@ static bool is_started(const struct recovery_rules *rules, const struct conf_val
     return conf_service_run(&scope) == EPHOR__RUN_MODE__ACTIVE_ONLY;
 }
 
+/* This is definition_is_clone in the words of the file. */
+static bool is_clone(const struct recovery_rules *rules, const struct conf_value *service)
+{
+    return !is_started(rules, service) && conf_value_child(service, "promote") == NULL &&
+           ((conf_value_child(service, "start") != NULL &&
+             conf_value_child(service, "stop") != NULL) ||
+            (conf_value_child(service, "agent") != NULL &&
+             conf_value_child(service, "restart") == NULL));
+}
+
 /* Settings that do nothing in this kind of service. Empty lists say nothing, as in a dump. */
 static void refuse(struct recovery_rules *rules, const struct conf_value *service,
                    const char *const *names, const char *why)
@@ -158,16 +168,23 @@ static void check_run(struct recovery_rules *rules, struct conf_value *service)
         if (is_started(rules, service) && action == NULL && !has_agent)
             conf_issue(rules->issues, service, commands[i],
                        "is missing; run = \"active\" needs start and stop");
-        else if (!is_started(rules, service) && action != NULL)
-            conf_warn(rules->issues, action, "is used with run = \"active\" only");
+        else if (!is_started(rules, service) && !is_clone(rules, service) && action != NULL)
+            conf_warn(rules->issues, action, "%s",
+                      conf_value_child(service, "promote") != NULL
+                          ? "is not used in a service with a promote command"
+                          : "is not used unless both start and stop are set");
     }
+    if (is_clone(rules, service) && !has_agent && conf_value_child(service, "restart") == NULL)
+        conf_warn(rules->issues, conf_value_child(service, "start"),
+                  "only starts what Ephor has stopped: add restart for members that are down, or "
+                  "set run = \"active\"");
     if (is_started(rules, service))
         refuse(rules, service, roles,
                "belongs to run = \"everywhere\"; with run = \"active\" it is start and stop");
     if (!is_spread(rules, service))
         return;
-    static const char *const others[] = {"promote",  "demote",   "before_move", "after_move",
-                                         "together", "requires", "after",       NULL};
+    static const char *const others[] = {"promote",  "demote", "before_move", "after_move",
+                                         "together", "after",  NULL};
     refuse(rules, service, others, "belongs to active = \"one\"; here all members are active");
     if (is_started(rules, service))
         conf_issue(rules->issues, service, "active",
@@ -325,6 +342,28 @@ static enum wait follow(const struct recovery_rules *rules, const struct conf_va
     return head == NULL ? WAIT_ENDS : follow_name(rules, head, goal, is_order, depth);
 }
 
+/* Returns why a list of this name would order nothing in this service, or NULL. */
+static const char *why_unordered(const struct recovery_rules *rules,
+                                 const struct conf_value *service, const char *list)
+{
+    if (is_started(rules, service) || conf_value_child(service, "promote") != NULL)
+        return NULL;
+    if (strcmp(list, "after") == 0 && is_spread(rules, service))
+        return NULL; /* check_run refuses that. */
+    if (strcmp(list, "after") == 0 && is_clone(rules, service))
+        return "has no effect on a service that runs everywhere: use requires";
+    if (strcmp(list, "after") == 0)
+        return "this service is never started or promoted, so it has no start order: it needs "
+               "run = \"active\" or promote";
+    if (is_clone(rules, service))
+        return NULL;
+    if (conf_value_child(service, "agent") != NULL)
+        return "with its own restart command, this service is never started or stopped by its "
+               "agent: remove restart, or add start and stop";
+    return "this service is never started or promoted, so it has no start order: it needs an "
+           "agent, start and stop, or promote";
+}
+
 static void check_list(struct recovery_rules *rules, struct conf_value *service, const char *list)
 {
     const struct conf_value *names = array_of(service, list);
@@ -350,11 +389,10 @@ static void check_list(struct recovery_rules *rules, struct conf_value *service,
                        "the first of more than %d services that wait for each other in a chain",
                        WAITS_MAX);
     }
-    if (is_order && names != NULL && names->count > 0 && !is_started(rules, service) &&
-        conf_value_child(service, "promote") == NULL)
-        conf_issue(rules->issues, names->first, NULL,
-                   "this service is never started or promoted, so it has no start order: it needs "
-                   "run = \"active\" or promote");
+    const char *why =
+        is_order && names != NULL && names->count > 0 ? why_unordered(rules, service, list) : NULL;
+    if (why != NULL)
+        conf_issue(rules->issues, names->first, NULL, "%s", why);
 }
 
 static bool has_member(const struct conf_value *service, const char *node)

@@ -231,7 +231,7 @@ const struct conf_row conf_service_rows[] = {
           .help = "Services that are never active on the same node as this one."),
     ARRAY("services.*.requires", NAME, DEPENDENCIES_MAX, .fallback = "[]",
           .help = "Services that must work before this one is started. This one is stopped "
-                  "before them."),
+                  "before them. A clone needs another clone only on its own node."),
     ARRAY("services.*.after", NAME, DEPENDENCIES_MAX, .fallback = "[]",
           .help = "Services that are started before this one, if they have to be started as well."),
     ARRAY("services.*.inhibited_by", NAME, DEPENDENCIES_MAX, .formerly = "hangs_on",
