@@ -7,8 +7,10 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/file_kinds.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/machine/policy/definition.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_replication.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/pki/pki.h"
 #include "orchestrator/sys/ssh/ssh_key.h"
 
@@ -201,9 +203,10 @@ static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
     json_t *lines = json_array();
     for (size_t i = 0; i < policy->n_members; i++) {
         uint32_t number = policy->members[i]->service;
-        const Ephor__Service *service = policy->services[number];
         if (policy->nodes[policy->members[i]->node] != node)
             continue;
+        Ephor__Service *service = message_copy(policy->services[number]);
+        definition_complete(service);
         add_addresses(lines, policy, number);
         add_command(lines, service->restart);
         add_command(lines, service->restart_active);
@@ -212,6 +215,7 @@ static json_t *lines_of(const Ephor__Policy *policy, const Ephor__Node *node)
         add_command(lines, service->promote);
         add_command(lines, service->demote);
         add_replication(lines, policy, policy->members[i]);
+        ephor__service__free_unpacked(service, NULL);
     }
     add_checks(lines, policy, node);
     add_rolls(lines, policy);
