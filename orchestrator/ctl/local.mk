@@ -92,6 +92,8 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/commands/token.c \
 	orchestrator/ctl/commands/top.c \
 	orchestrator/ctl/commands/top_feed.c orchestrator/ctl/commands/top_feed.h \
+	orchestrator/ctl/config/change_consequences.c orchestrator/ctl/config/change_consequences.h \
+	orchestrator/ctl/config/cluster_state.c orchestrator/ctl/config/cluster_state.h \
 	orchestrator/ctl/config/change_details.c orchestrator/ctl/config/change_details.h \
 	orchestrator/ctl/config/check_config.c \
 	orchestrator/ctl/config/try_sources.c \

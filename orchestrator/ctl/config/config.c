@@ -1,8 +1,11 @@
 /* ephorctl config: its verbs; and the policies that were in force: history and rollback. */
 #include "orchestrator/ctl/complete.h"
+#include "orchestrator/ctl/config/change_consequences.h"
 #include "orchestrator/ctl/output/table.h"
+#include "orchestrator/machine/policy/policy_pack.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static int64_t number_of(const json_t *policy)
@@ -76,6 +79,9 @@ static int roll_back(const struct ctl *ctl, int64_t number, const Ephor__Policy 
     if (!ctl->is_json) {
         printf("Back to policy %lld:\n", (long long)number);
         report_changes(ctl, old, wanted, NULL);
+        ProtobufCBinaryData packed = policy_pack(wanted);
+        json_decref(report_consequences(ctl, old, &packed));
+        free(packed.data);
     }
     ephor__policy__free_unpacked(wanted, NULL);
     if (!ask_yes(ctl, "Activate it on all controllers?"))

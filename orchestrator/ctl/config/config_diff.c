@@ -4,6 +4,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/ctl/config/change_consequences.h"
 #include "orchestrator/ctl/config/change_details.h"
 #include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/config/policy_text.h"
@@ -226,6 +227,13 @@ static void print_warnings(const struct ctl *ctl, const struct sides *sides)
     fputs(buf_string(&sides->report.warnings), stderr);
 }
 
+static json_t *find_consequences(const struct ctl *ctl, const struct sides *sides, bool is_change)
+{
+    return is_change && sides->form == POLICY_FORM_CURRENT
+               ? report_consequences(ctl, sides->policy, conf_packed(sides->conf))
+               : json_null();
+}
+
 /* What failures would do under the file's policy; it is printed unless JSON is wanted. It never
  * changes the exit status. NULL: not wanted. */
 static json_t *analyse_failures(const struct ctl *ctl, const struct sides *sides)
@@ -257,6 +265,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
     print_warnings(ctl, sides);
     bool would_be_refused = differs && trial == TRIAL_REFUSED;
     json_t *failures = differs && !would_be_refused ? analyse_failures(ctl, sides) : NULL;
+    json_t *consequences = find_consequences(ctl, sides, differs && !would_be_refused);
     if (ctl->is_json) {
         json_t *json =
             json_pack("{s:s, s:O, s:s, s:s, s:b, s:o}", "path", sides->path, "number",
@@ -265,6 +274,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
         json_object_set_new(json, "refusal", would_be_refused ? json_string(refusal) : json_null());
         json_object_set_new(json, "restart", needs_restart ? json_string(setting) : json_null());
         json_object_set(json, "failures", failures != NULL ? failures : json_null());
+        json_object_set(json, "consequences", consequences);
         json_object_set_new(json, "warnings", json_of_lines(&sides->report.warnings));
         out_json(json);
         json_decref(json);
@@ -274,6 +284,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
         printf("%s contains the active policy\n", sides->path);
     }
     json_decref(failures);
+    json_decref(consequences);
     if (would_be_refused)
         out_error("it would be rejected: %s", refusal);
     if (ctl->wants_exit_code && needs_restart)
@@ -338,6 +349,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     }
     json_t *answer = NULL, *failures = differs ? analyse_failures(ctl, sides) : NULL;
     json_t *checks = trial == TRIAL_PASSED ? try_checks(ctl, sides) : json_null();
+    json_t *consequences = find_consequences(ctl, sides, differs);
     if (differs && !ctl->is_json && is_outdated(sides))
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
     int code =
@@ -347,11 +359,13 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
         json_object_set(answer, "checks", checks);
+        json_object_set(answer, "consequences", consequences);
         json_object_set_new(answer, "warnings", json_of_lines(&sides->report.warnings));
         report_in_force(ctl, answer);
     }
     json_decref(failures);
     json_decref(checks);
+    json_decref(consequences);
     if (code == CTL_OK && differs && !ctl->is_json)
         remind_of_files(ctl, sides->path);
     json_decref(answer);
