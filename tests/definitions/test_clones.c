@@ -1,0 +1,356 @@
+/* Clones that require other services. */
+#include "tests/definitions/cluster.h"
+
+#define MOUNT(id) SERVICE("mount", ON_2 CLONE(id))
+#define WEB SERVICE("web", ON_2 CLONE(1) REQUIRES("mount"))
+#define BOTH_RUN "mount n1, mount n2, web n1, web n2, "
+#define DB_AND_WEB SERVICE("db", ON_2 AGENT(1)) SERVICE("web", ON_2 CLONE(1) REQUIRES("db"))
+#define PROMOTABLE(id) SERVICE("db", ON_2 AGENT(id) "promotable = true; " REQUIRES("mount"))
+#define SPREAD(id) \
+    SERVICE("web", ON_3 AGENT(id) "active = \"all\"; vips = [ \"front\" ]; " REQUIRES("mount"))
+
+#define EXPECT(commands) ck_assert_str_eq(cluster_run(45000), commands)
+#define EXPECT_RUNNING(instances) ck_assert_str_eq(cluster_instances(), instances)
+
+SUITE(.teardown = cluster_close);
+
+TEST(the_first_start_is_in_order_and_stops_nothing)
+{
+    cluster_open(MOUNT(1) WEB);
+    ck_assert_str_eq(cluster_run(20000),
+                     "restart mount n1, restart mount n2, restart web n1, restart web n2, ");
+    EXPECT_RUNNING(BOTH_RUN);
+}
+
+TEST(a_restart_concerns_only_its_own_node, .rows = 2)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_crash("mount", _i ? "n2" : "n1");
+    EXPECT(_i ? "stop web n2, restart mount n2, start web n2, "
+              : "stop web n1, restart mount n1, start web n1, ");
+    EXPECT_RUNNING(BOTH_RUN);
+}
+
+TEST(a_chain_stops_from_the_top)
+{
+    cluster_start(MOUNT(1) WEB SERVICE("proxy", ON_2 CLONE(1) REQUIRES("web")));
+    cluster_crash("mount", "n1");
+    EXPECT("stop proxy n1, stop web n1, restart mount n1, start web n1, start proxy n1, ");
+}
+
+TEST(a_mount_that_stays_down_keeps_only_its_node_stopped)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_set_fault("restart mount n1", FAULT_FAILS);
+    cluster_crash("mount", "n1");
+    ck_assert_ptr_null(strstr(cluster_run(120000), "n2"));
+    EXPECT_RUNNING("mount n2, web n2, ");
+    cluster_set_fault("", FAULT_NONE);
+    cluster_ask(EPHOR__VERB__RESTART_MEMBER, "mount", "n1");
+    EXPECT("restart mount n1, start web n1, ");
+}
+
+TEST(all_instances_make_way_for_a_move)
+{
+    cluster_start(DB_AND_WEB);
+    cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    EXPECT("stop web n1, stop web n2, stop db n1, start db n2, start web n1, start web n2, ");
+}
+
+TEST(all_instances_make_way_for_a_restart)
+{
+    cluster_start(DB_AND_WEB);
+    cluster_crash("db", "n1");
+    EXPECT("stop web n1, stop web n2, restart db n1, start web n1, start web n2, ");
+}
+
+TEST(they_return_after_the_node_of_the_required_service_has_died)
+{
+    cluster_start(SERVICE("db", ON_2 AGENT(1) "fencing = \"none\"; ")
+                      SERVICE("web", ON_2 CLONE(1) REQUIRES("db")));
+    cluster_power_off("n1");
+    EXPECT("stop web n2, start db n2, start web n2, ");
+    cluster_power_on("n1");
+    cluster_run(45000);
+    EXPECT_RUNNING("db n2, web n1, web n2, ");
+}
+
+TEST(a_node_that_has_booted_starts_them_in_order, .rows = 2)
+{
+    const char *node = _i ? "n2" : "n1";
+    cluster_start(MOUNT(1) WEB);
+    cluster_power_off(node);
+    ck_assert_str_eq(cluster_run(30000), "");
+    cluster_power_on(node);
+    EXPECT(_i ? "restart mount n2, restart web n2, " : "restart mount n1, restart web n1, ");
+}
+
+TEST(a_failed_stop_keeps_the_required_service_in_place, .rows = 2)
+{
+    cluster_start(DB_AND_WEB);
+    cluster_set_fault("stop web n2", _i ? FAULT_HANGS : FAULT_FAILS);
+    cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    ck_assert_str_eq(cluster_run(180000), "stop web n1, stop web n2, start web n1, ");
+    EXPECT_RUNNING("db n1, web n1, web n2, ");
+}
+
+TEST(a_failed_stop_delays_the_repair_of_the_mount, .rows = 2)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_set_fault("stop web n2", _i ? FAULT_HANGS : FAULT_FAILS);
+    cluster_crash("mount", "n2");
+    EXPECT("stop web n2, ");
+    cluster_set_fault("", FAULT_NONE);
+    ck_assert_ptr_null(strstr(cluster_run(300000), "n1"));
+    EXPECT_RUNNING(BOTH_RUN);
+}
+
+TEST(a_failed_start_is_repaired)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_set_fault("start web n2", FAULT_FAILS);
+    cluster_crash("mount", "n2");
+    EXPECT("stop web n2, restart mount n2, start web n2, restart web n2, ");
+}
+
+TEST(a_standby_stops_without_touching_the_promoted_instance)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    EXPECT_RUNNING("db* n1, db n2, mount n1, mount n2, ");
+    cluster_crash("mount", "n2");
+    EXPECT("stop db n2, restart mount n2, start db n2, ");
+}
+
+TEST(a_promoted_instance_is_demoted_before_it_stops)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    cluster_crash("mount", "n1");
+    EXPECT("demote db n1, stop db n1, restart mount n1, start db n1, promote db n1, ");
+}
+
+TEST(a_role_on_another_node_does_not_hold_up_the_mount)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    EXPECT("demote db n1, promote db n2, ");
+    cluster_crash("mount", "n1");
+    EXPECT("stop db n1, restart mount n1, start db n1, ");
+}
+
+TEST(maintenance_moves_the_role_and_stops_no_instance)
+{
+    cluster_start(MOUNT(1) WEB PROMOTABLE(1));
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    EXPECT("demote db n1, promote db n2, ");
+}
+
+TEST(a_service_that_runs_once_is_interrupted_once_by_a_roll)
+{
+    cluster_start(MOUNT(1) WEB SERVICE("job", ON_2 AGENT(1) REQUIRES("web")));
+    cluster_apply(MOUNT(2) WEB SERVICE("job", ON_2 AGENT(1) REQUIRES("web")));
+    const char *first = strstr(cluster_run(90000), "stop job");
+    ck_assert(first != NULL && strstr(first + 1, "stop job") == NULL);
+    EXPECT_RUNNING("job n1, mount#2 n1, mount#2 n2, web n1, web n2, ");
+}
+
+TEST(the_role_leaves_a_node_whose_mount_stays_down)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    cluster_set_fault("restart mount n1", FAULT_FAILS);
+    cluster_crash("mount", "n1");
+    cluster_run(45000);
+    EXPECT_RUNNING("db* n2, mount n2, ");
+}
+
+static int32_t holder(void)
+{
+    return core_vip(cluster.machine.core, 0)->holder;
+}
+
+TEST(the_address_leaves_an_instance_that_is_stopped, .rows = 2)
+{
+    cluster_start(
+        _i ? SERVICE("mount", ON_3 CLONE(1)) SPREAD(1)
+           : MOUNT(1) SERVICE("web", ON_2 CLONE(1) "vips = [ \"front\" ]; " REQUIRES("mount")));
+    int32_t first = holder();
+    const char *node = core_node(cluster.machine.core, first)->name;
+    cluster_set_fault("restart mount", FAULT_FAILS);
+    cluster_crash("mount", node);
+    cluster_run(15000);
+    ck_assert(holder() != NONE && holder() != first);
+}
+
+TEST(new_parameters_roll_over_the_nodes)
+{
+    cluster_start(MOUNT(1) WEB);
+    ck_assert_str_eq(cluster_apply(MOUNT(2) WEB),
+                     "mount will be restarted with its new definition on n1, n2, one at a time; "
+                     "this also restarts web\n");
+    EXPECT("stop web n2, stop mount n2, start mount#2 n2, start web n2, "
+           "stop web n1, stop mount n1, start mount#2 n1, start web n1, ");
+}
+
+TEST(an_active_active_service_rolls_too)
+{
+    cluster_start(SERVICE("mount", ON_3 CLONE(1)) SPREAD(1));
+    cluster_apply(SERVICE("mount", ON_3 CLONE(1)) SPREAD(2));
+    EXPECT(
+        "stop web n1, start web#2 n1, stop web n2, start web#2 n2, stop web n3, start web#2 n3, ");
+}
+
+TEST(parameters_that_do_not_work_cost_one_node)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_set_fault("start mount#2", FAULT_FAILS);
+    cluster_apply(MOUNT(2) WEB);
+    cluster_run(1500);
+    cluster_set_fault("restart mount#2", FAULT_FAILS);
+    cluster_crash("mount", "n2");
+    cluster_run(600000);
+    EXPECT_RUNNING("mount n1, web n1, ");
+    cluster_apply(MOUNT(1) WEB);
+    ck_assert_ptr_null(strstr(cluster_run(900000), "n1"));
+    EXPECT_RUNNING(BOTH_RUN);
+}
+
+TEST(an_old_instance_that_fails_does_not_wait_for_its_turn)
+{
+    cluster_start(MOUNT(1));
+    cluster_set_fault("start mount#2 n2", FAULT_HANGS);
+    cluster_apply(MOUNT(2));
+    cluster_run(2000);
+    cluster_crash("mount", "n1");
+    ck_assert_str_eq(cluster_run(20000), "stop mount n1, start mount#2 n1, ");
+}
+
+TEST(the_promoted_instance_is_renewed_last)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    cluster_apply(MOUNT(1) PROMOTABLE(2));
+    EXPECT("stop db n2, start db#2 n2, demote db n1, stop db n1, start db#2 n1, promote db#2 n1, ");
+}
+
+TEST(a_second_change_finds_the_instance_that_is_being_started)
+{
+    cluster_start(MOUNT(1));
+    cluster_set_fault("start", FAULT_HANGS);
+    cluster_apply(MOUNT(2));
+    ck_assert_str_eq(cluster_run(3000), "stop mount n2, start mount#2 n2, ");
+    cluster_apply(MOUNT(3));
+    cluster_set_fault("", FAULT_NONE);
+    EXPECT(
+        "start mount#2 n2, stop mount#2 n2, start mount#3 n2, stop mount n1, start mount#3 n1, ");
+}
+
+TEST(a_result_from_before_the_restart_does_not_let_the_roll_go_on)
+{
+    cluster_start(MOUNT(1));
+    cluster_set_interval(8000);
+    cluster_set_fault("start mount#2", FAULT_IS_USELESS);
+    cluster_apply(MOUNT(2));
+    ck_assert_str_eq(cluster_run(12000), "stop mount n2, start mount#2 n2, ");
+}
+
+TEST(a_roll_never_makes_the_service_critical)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_apply(MOUNT(2) WEB);
+    for (int i = 0; i < 60; i++) {
+        cluster_run(1);
+        for (int32_t s = 0; s < 2; s++)
+            ck_assert_int_ne(core_service(cluster.machine.core, s)->verdict, STATE_CRITICAL);
+    }
+}
+
+TEST(a_request_stops_and_starts_them_in_order)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    EXPECT("stop web n1, stop web n2, stop mount n1, stop mount n2, ");
+    cluster_power_off("n2");
+    cluster_power_on("n2");
+    cluster_run(45000);
+    EXPECT_RUNNING("");
+    cluster_ask(EPHOR__VERB__START_SERVICE, "mount", "");
+    EXPECT("start mount n1, start mount n2, start web n1, start web n2, ");
+}
+
+TEST(a_request_demotes_first)
+{
+    cluster_start(MOUNT(1) PROMOTABLE(1));
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "db", "");
+    cluster_run(45000);
+    EXPECT_RUNNING("mount n1, mount n2, ");
+    cluster_ask(EPHOR__VERB__START_SERVICE, "db", "");
+    EXPECT("start db n1, start db n2, promote db n1, ");
+}
+
+TEST(a_stopped_clone_may_become_a_service_that_runs_once)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    cluster_run(45000);
+    cluster_apply(SERVICE("mount", ON_2 AGENT(1)) WEB);
+    cluster_ask(EPHOR__VERB__START_SERVICE, "mount", "");
+    EXPECT("start mount n1, start web n1, start web n2, ");
+}
+
+/* ---------------------------------------------------------------- random sequences */
+
+static uint32_t draw(uint32_t *seed, uint32_t count)
+{
+    *seed = *seed * 1664525 + 1013904223;
+    return (*seed >> 16) % count;
+}
+
+static const char *write_stack(int kind, const uint32_t ids[3])
+{
+    static const char *const kinds[] = {"run = \"everywhere\"; ", "promotable = true; ",
+                                        "fencing = \"none\"; ", "active = \"all\"; "};
+    static const char *const names[] = {"a", "b", "c"};
+    static char text[2048];
+    text[0] = '\0';
+    for (int i = 0; i < 3; i++, kind /= 4)
+        text_format(text + strlen(text), sizeof(text) - strlen(text),
+                    "%s : { " ON_2 "agent = [ \"ocf:test:Dummy\", \"id=%u\" ]; "
+                    "checks = [ \"monitor\" ]; %s%s%s%s}; ",
+                    names[i], ids[i], kinds[kind % 4], i > 0 ? "requires = [ \"" : "",
+                    i > 0 ? names[i - 1] : "", i > 0 ? "\" ]; " : "");
+    return text;
+}
+
+/* c requires b, which requires a. Each is a plain, promotable or active/active clone, or runs once.
+ * Whatever overlaps, all instances run in the end, and only with the last definition. */
+TEST(any_stack_ends_up_running_with_its_last_definition, .rows = 64 * 4)
+{
+    uint32_t seed = (uint32_t)_i * 7919, ids[3] = {1, 1, 1};
+    cluster_start(write_stack(_i, ids));
+    for (int step = 0; step < 4; step++) {
+        uint32_t service = draw(&seed, 3), what = draw(&seed, 4);
+        const char name[] = {(char)('a' + service), '\0'};
+        if (what == 0 && step == 1) {
+            cluster_crash(name, draw(&seed, 2) ? "n1" : "n2");
+        } else if (what == 1) {
+            cluster_ask(EPHOR__VERB__STOP_SERVICE, name, "");
+            cluster_run(INT64_C(500) * draw(&seed, 8));
+            cluster_ask(EPHOR__VERB__START_SERVICE, name, "");
+        } else {
+            ids[service] = 1 + (ids[service] + draw(&seed, 2)) % 3;
+            cluster_apply(write_stack(_i, ids));
+        }
+        cluster_run(INT64_C(500) * draw(&seed, 8));
+        cluster_restore();
+    }
+    cluster_run(200000);
+    ck_assert_str_eq(cluster_run(30000), "");
+    const char *running = cluster_instances();
+    for (int i = 0, kind = _i; i < 3; i++, kind /= 4) {
+        int count = 0, promoted = 0;
+        for (const char *at = running; (at = strchr(at, 'a' + i)) != NULL; at++, count++) {
+            ck_assert_msg((at[1] == '#' ? (uint32_t)at[2] - '0' : 1) == ids[i], "%s", running);
+            promoted += at[strcspn(at, " ") - 1] == '*';
+        }
+        ck_assert_msg(count == (kind % 4 == 2 ? 1 : 2) && promoted == (kind % 4 == 1), "%s",
+                      running);
+    }
+}

@@ -1,0 +1,215 @@
+/* An instance is stopped with the definition that started it. */
+#include "orchestrator/machine/adoption.h"
+#include "tests/definitions/cluster.h"
+
+#define FILES(settings) SERVICE("files", ON_2 settings)
+#define WEB SERVICE("web", ON_2 AGENT(1) "together = \"files\"; " REQUIRES("files"))
+#define COMMAND(verb, program, id) #verb " = [ \"/" #program "\", \"" #verb "\", \"" #id "\" ]; "
+#define COMMANDS(starter, stopper, id)                                      \
+    "run = \"active\"; checks = [ \"port\" ]; " COMMAND(start, starter, id) \
+        COMMAND(stop, stopper, id)
+#define WORDS(words) "agent = [ " words " ]; checks = [ \"monitor\" ]; "
+
+#define EXPECT(commands) ck_assert_str_eq(cluster_run(45000), commands)
+#define EXPECT_RUNNING(instances) ck_assert_str_eq(cluster_instances(), instances)
+
+SUITE(.teardown = cluster_close);
+
+TEST(a_changed_parameter_restarts_it_with_its_dependants)
+{
+    cluster_start(FILES(AGENT(1)) WEB);
+    ck_assert_str_eq(
+        cluster_apply(FILES(AGENT(2)) WEB),
+        "files will be restarted with its new definition on n1; this also restarts web\n");
+    EXPECT("stop web n1, stop files n1, start files#2 n1, start web n1, ");
+    ck_assert_uint_eq(cluster.machine.former_definitions.count, 0);
+}
+
+static const struct {
+    const char *old, *fresh, *commands;
+} changes[] = {
+    {FILES(COMMANDS(a, b, 1)), FILES(COMMANDS(a, b, 2)), "stop files n1, start files#2 n1, "},
+    {FILES(COMMANDS(a, b, 1)), FILES(AGENT(2)), "stop files n1, start files#2 n1, "},
+    {FILES(AGENT(1)), FILES(COMMANDS(a, b, 2)), "stop files n1, start files#2 n1, "},
+    {FILES(AGENT(1)), FILES(WORDS("\"ocf:test:Other\", \"id=1\"")),
+     "stop files n1, start files n1, "},
+    {FILES(AGENT(1)), FILES(WORDS("\"ocf:test:Dummy\", \"a=b\", \"id=1\"")),
+     "stop files n1, start files n1, "},
+    {FILES(COMMANDS(a, b, 1)), FILES(COMMANDS(c, b, 1)), ""},
+    {FILES(COMMANDS(a, b, 1)), FILES(COMMANDS(a, c, 1)), ""},
+    {FILES(COMMANDS(a, b, 1)),
+     FILES(COMMANDS(a, b, 1) "agent = [ \"ocf:test:Dummy\", \"id=1\" ]; "), ""},
+    {FILES(AGENT(1)), FILES(AGENT(1) COMMAND(stop, a, 1)), ""},
+    {FILES(AGENT(1)),
+     FILES("agent = { command = [ \"ocf:test:Dummy\", \"id=1\" ]; timeout = \"7s\"; }; checks = [ "
+           "\"monitor\" ]; "),
+     ""},
+    {FILES(WORDS("\"ocf:test:Dummy\", \"a=1\", \"id=1\"")),
+     FILES(WORDS("\"ocf:test:Dummy\", \"id=1\", \"a=1\"")), ""},
+};
+
+TEST(only_another_identity_restarts_it, .rows = COUNT_OF(changes))
+{
+    cluster_start(changes[_i].old);
+    bool is_announced = strstr(cluster_apply(changes[_i].fresh), "will be restarted") != NULL;
+    EXPECT(changes[_i].commands);
+    ck_assert_int_eq(is_announced, changes[_i].commands[0] != '\0');
+}
+
+static const struct {
+    const char *old, *fresh, *instances;
+} kinds[] = {
+    {FILES(AGENT(1)), FILES(CLONE(1)), "files n1, files n2, "},
+    {FILES(AGENT(1)), FILES(CLONE(2)), "files#2 n1, files#2 n2, "},
+    {FILES(CLONE(1)), FILES(AGENT(1)), "files n1, "},
+    {FILES(CLONE(1)), FILES(AGENT(2)), "files#2 n1, "},
+    {FILES(CLONE(1)), FILES(AGENT(2) "promotable = true; "), "files#2* n1, files#2 n2, "},
+    {FILES(AGENT(1) "promotable = true; "), FILES(AGENT(2)), "files#2 n1, "},
+};
+
+TEST(another_kind_of_service_leaves_no_old_instance, .rows = COUNT_OF(kinds))
+{
+    cluster_start(kinds[_i].old);
+    cluster_apply(kinds[_i].fresh);
+    cluster_run(120000);
+    EXPECT_RUNNING(kinds[_i].instances);
+}
+
+static void change_while_paused(void)
+{
+    cluster_start(FILES(AGENT(1)));
+    cluster_ask(EPHOR__VERB__PAUSE_OBJECT, "files", "");
+    ck_assert_ptr_nonnull(strstr(cluster_apply(FILES(AGENT(2))), "once it is resumed"));
+    EXPECT("");
+}
+
+TEST(a_change_that_is_taken_back_restarts_nothing)
+{
+    change_while_paused();
+    ck_assert_str_eq(cluster_apply(FILES(AGENT(1))), "");
+    cluster_ask(EPHOR__VERB__RESUME_OBJECT, "files", "");
+    EXPECT("");
+}
+
+TEST(the_first_definition_outlasts_other_policies_and_snapshots)
+{
+    change_while_paused();
+    cluster_restore();
+    cluster_apply(SERVICE("added", ON_2 AGENT(1)) FILES(AGENT(3)));
+    EXPECT("start added n1, ");
+    cluster_restore();
+    cluster_ask(EPHOR__VERB__RESUME_OBJECT, "files", "");
+    EXPECT("stop files n1, start files#3 n1, ");
+}
+
+TEST(a_snapshot_with_wrong_definitions_is_refused, .rows = 5)
+{
+    struct machine other;
+    struct errbuf e;
+    size_t size;
+    change_while_paused();
+    uint8_t *bytes = machine_snapshot(&cluster.machine, &size);
+    Ephor__Snapshot *snapshot = ephor__snapshot__unpack(NULL, size, bytes), damaged = *snapshot;
+    Ephor__FormerDefinition former = *snapshot->former_definitions[0], *list[] = {&former, &former};
+    Ephor__Service service = *former.service;
+    damaged.former_definitions = list;
+    damaged.n_former_definitions = _i == 0 ? 0 : _i == 1 ? 2 : 1;
+    former.service = _i == 2 ? NULL : &service;
+    service.name = _i == 3 ? FLEET_TEXT("other") : service.name;
+    former.policy_index += _i == 4;
+    machine_init(&other);
+    ck_assert_int_eq(machine_become(&other, cluster.machine.index, 1, &damaged, &e), ERR_CORRUPT);
+    ephor__snapshot__free_unpacked(snapshot, NULL);
+    free(bytes);
+}
+
+TEST(a_start_that_is_open_keeps_its_definition)
+{
+    cluster_start(FILES(AGENT(1)));
+    cluster_set_fault("start", FAULT_HANGS);
+    cluster_ask(EPHOR__VERB__FAILOVER, "files", "n2");
+    cluster_run(2000);
+    cluster_apply(FILES(AGENT(2)));
+    cluster_set_fault("", FAULT_NONE);
+    EXPECT("start files n2, stop files n2, start files#2 n2, ");
+}
+
+TEST(a_failed_stop_starts_no_second_instance_and_can_be_corrected)
+{
+    cluster_start(FILES(COMMANDS(a, b, 1)));
+    cluster_set_fault("stop files n1", FAULT_FAILS);
+    cluster_apply(FILES(COMMANDS(a, b, 2)));
+    ck_assert_str_eq(cluster_run(10000), "stop files n1, ");
+    ck_assert_ptr_nonnull(
+        strstr(cluster_apply(FILES(COMMANDS(a, c, 2))), "may keep running on n1"));
+    ck_assert_uint_eq(cluster.machine.former_definitions.count, 0);
+}
+
+TEST(a_node_that_was_away_is_cleared_with_the_old_definition)
+{
+    cluster_start(FILES(AGENT(1) "fencing = \"none\"; "));
+    cluster_set_fault("stop files n1", FAULT_HANGS);
+    cluster_ask(EPHOR__VERB__FAILOVER, "files", "n2");
+    cluster_apply(FILES(AGENT(2) "fencing = \"none\"; "));
+    cluster_run(120000);
+    cluster_set_fault("", FAULT_NONE);
+    cluster_run(900000);
+    EXPECT_RUNNING("files#2 n2, ");
+}
+
+static const struct {
+    const char *old, *fresh, *said, *commands;
+} notices[] = {
+    {FILES(AGENT(1)) WEB, FILES(AGENT(1)),
+     "web is removed, but keeps running on n1; to stop it, run 'ephorctl stop web' before it is "
+     "removed\n",
+     ""},
+    {FILES(AGENT(1)), SERVICE("files", ON_2 AGENT(2) "mode = \"observe\"; "),
+     "files may keep running on n1 with its earlier definition, which Ephor will not use again: "
+     "stop that instance by hand\n",
+     ""},
+    {SERVICE("files", ON_3 CLONE(1)), FILES(CLONE(1)),
+     "files keeps running on n3, where it is no longer a member: stop it there by hand\n", ""},
+    {FILES(COMMANDS(a, b, 1)), FILES(COMMANDS(a, c, 1)),
+     "files keeps running on n1; the changed command applies when it is next needed\n", ""},
+    {FILES(CLONE(1)), FILES(AGENT(1)), "files will be stopped on all members but the active one\n",
+     "stop files n2, "},
+    {SERVICE("web", ON_2 AGENT(1)), FILES(AGENT(1)) WEB,
+     "web will be stopped until files runs, which it requires\n",
+     "stop web n1, start files n1, start web n1, "},
+};
+
+TEST(the_journal_says_what_happens, .rows = COUNT_OF(notices))
+{
+    cluster_start(notices[_i].old);
+    ck_assert_str_eq(cluster_apply(notices[_i].fresh), notices[_i].said);
+    EXPECT(notices[_i].commands);
+}
+
+TEST(a_stopped_service_changes_and_leaves_without_a_word)
+{
+    cluster_start(FILES(AGENT(1)) WEB);
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "files", "");
+    EXPECT("stop web n1, stop files n1, ");
+    ck_assert_str_eq(cluster_apply(FILES(AGENT(2))), "");
+    cluster_ask(EPHOR__VERB__START_SERVICE, "files", "");
+    EXPECT("start files#2 n1, ");
+}
+
+static void count_unmanaged(void *count, const struct consequence *consequence)
+{
+    *(int *)count += consequence->kind == CONSEQUENCE_UNMANAGED;
+}
+
+TEST(earlier_rules_restart_nothing_and_the_forecast_says_so)
+{
+    int count = 0;
+    cluster_open_with_rules(FILES(AGENT(1)), RULES_PLANNER - 1);
+    EXPECT("start files n1, ");
+    ck_assert_str_eq(cluster_apply(FILES(AGENT(2))), "");
+    ck_assert_uint_eq(cluster.machine.former_definitions.count, 0);
+    struct conf *conf = fleet_load(cluster_text(FILES(AGENT(3))));
+    ck_assert(adoption_foresee(&cluster.machine, conf_packed(conf), count_unmanaged, &count));
+    ck_assert_int_eq(count, 1);
+    conf_free(conf);
+}
