@@ -190,6 +190,8 @@ static bool keeps_definition(const struct core *core, int32_t member)
     const struct member_more *more = core_member_more(core, m);
     if (s->is_observed || more->failed_stops > 0 || more->instance.failed_halts > 0)
         return false;
+    if (s->is_clone && (m->step == STEP_RESTARTING || m->step == STEP_CONFIRMING))
+        return true;
     if (s->is_clone)
         return m->has_worked && !more->instance.is_halted &&
                !node_is_off(core_node_of(core, member));
@@ -202,6 +204,11 @@ bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t forme
     const struct service *s = core_service(core, service);
     bool has_any = false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        struct member *m = core_member(core, i);
+        if (s->is_clone && m->has_more) { /* Its failures were those of another definition. */
+            core_change_member(core, m)->tries = 0;
+            core_change_member(core, m)->restarts = (struct budget){0};
+        }
         if (!keeps_definition(core, i)) {
             ledger_forget_definition(core, i);
         } else if (!ledger_is_outdated(core, i)) {

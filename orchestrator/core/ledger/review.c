@@ -63,6 +63,8 @@ static bool review_member(struct core *core, int32_t member, struct effects *eff
     if (core_service(core, m->service)->is_clone && m->verdict <= STATE_WARNING &&
         !ledger_instance_of(core, member)->is_halted)
         m->has_worked = true;
+    if (!core_service(core, m->service)->is_clone && ledger_instance_of(core, member)->is_halted)
+        core_change_member(core, m)->instance.is_halted = false; /* The policy has changed. */
     if (restart_review(core, member, &wake_ms, effects))
         return true;
     if (!ledger_is_busy(m))

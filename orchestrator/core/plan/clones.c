@@ -117,7 +117,8 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
     const struct member *m = core_member(core, member);
     int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
     struct decision held = *d;
-    if (!has_reason(core, member, d) || ledger_has_role(core_service(core, m->service), member))
+    if (order_is_unstarted(core, member) || !has_reason(core, member, d) ||
+        ledger_has_role(core_service(core, m->service), member))
         return false;
     bool is_automatic =
         d->rule != RULE_ORDERED || order_find_going_on(core, m->service, m->node).is_gone;

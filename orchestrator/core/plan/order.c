@@ -33,6 +33,14 @@ bool order_is_halting(const struct core *core, int32_t member)
            (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule));
 }
 
+bool order_is_unstarted(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return !m->has_worked && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
+           core_member_more(core, m)->tries == 0 && !ledger_is_outdated(core, member) &&
+           !core_service(core, m->service)->is_stopped;
+}
+
 static bool is_local(const struct core *core, int32_t user, int32_t base)
 {
     const struct service *s = core_service(core, base);
@@ -53,7 +61,8 @@ static bool is_running(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     struct decision unused;
     return (!ledger_instance_of(core, member)->is_halted || ledger_is_busy(m)) &&
-           !node_is_unreachable(core_node(core, m->node)) && pause_of(core, m->service) == NULL &&
+           !order_is_unstarted(core, member) && !node_is_unreachable(core_node(core, m->node)) &&
+           pause_of(core, m->service) == NULL &&
            !decide_is_held(core, m->node, m->service, NULL, &unused);
 }
 
@@ -344,12 +353,21 @@ static bool may_be_active(const struct core *core, int32_t service)
            unconfirmed_stop_comes_first(core, s);
 }
 
+/* A promoted clone needs only the instance on its own node, whichever member is the active one. */
+static bool needs_whole(const struct core *core, int32_t user, int32_t base)
+{
+    return may_be_active(core, user) &&
+           (core_service(core, user)->active == NONE ||
+            find_local(core, user, base,
+                       core_member(core, core_service(core, user)->active)->node) == NONE);
+}
+
 int32_t order_find_active_user(const struct core *core, int32_t service)
 {
     struct tie_walk walk;
     int32_t i;
     tie_walk_begin(&walk, core, service, WALK_UP);
-    while ((i = tie_walk_next(&walk)) != NONE && !may_be_active(core, i) &&
+    while ((i = tie_walk_next(&walk)) != NONE && !needs_whole(core, i, service) &&
            next_instance(core, i, service, NONE, NONE) == NONE)
         continue;
     return i;

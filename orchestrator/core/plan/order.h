@@ -25,6 +25,10 @@ int32_t order_place_of_group(const struct core *core, int32_t service);
 /* Is this instance of a clone stopped, or about to be? */
 bool order_is_halting(const struct core *core, int32_t member);
 
+/* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
+ * and its stop might need the very files that are missing. */
+bool order_is_unstarted(const struct core *core, int32_t member);
+
 /* ---- what lies beneath a service */
 
 struct going {

@@ -370,8 +370,7 @@ static bool is_redefined(struct look *l)
 /* The instance of a clone stops for something on its own node. */
 static bool is_halted(struct look *l)
 {
-    return !l->s->can_promote && order_is_halting(l->core, l->s->active) &&
-           (l->s->vips != NONE || l->s->has_followers) && find_other(l) != NONE &&
+    return !l->s->can_promote && order_is_halting(l->core, l->s->active) && find_other(l) != NONE &&
            want(l, find_other(l), _("its instance is stopped there"));
 }
 

@@ -105,13 +105,24 @@ static enum action begin_command(const struct core *core, int32_t member, struct
     return order_find_user_of(core, member) != NONE ? ACTION_NONE : ACTION_RESTART;
 }
 
+/* The other instances follow only after the checks have had time to judge the new definition. */
+static bool is_first_of_definition(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (ledger_is_outdated(core, i) && !ledger_is_outdated(core, member))
+            return true;
+    return false;
+}
+
 static enum action confirm(const struct core *core, int32_t member, bool is_late,
                            struct decision *d)
 {
     const struct member *m = core_member(core, member);
     if (m->verdict <= STATE_WARNING &&
         (is_late || !restart_has_old_verdict(core, m) ||
-         (m->rule == RULE_ORDERED && !core_member_more(core, m)->is_restart_doubtful)))
+         (m->rule == RULE_ORDERED && !core_member_more(core, m)->is_restart_doubtful &&
+          !is_first_of_definition(core, member))))
         return ACTION_END_CURED;
     if (is_late)
         return end(d, "the restart did not help");

@@ -3,11 +3,11 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/ctl/config/cluster_state.h"
 #include "orchestrator/ctl/failures/report.h"
 #include "orchestrator/ctl/failures/start_state.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/weak_points.h"
-#include "orchestrator/proto/compressed.h"
 #include "orchestrator/sys/now.h"
 
 #include <errno.h>
@@ -21,63 +21,12 @@
 #include <unistd.h>
 
 enum {
-    FETCH_MS = 2000,
     REPORT_MS = 2000,   /* after the time limit: for the last scenario, and the report */
     PATIENCE_MS = 1000, /* after that a message explains the wait */
     CHUNK_SIZE = 65536,
 };
 
 /* ---------------------------------------------------------------- the state of the cluster */
-
-struct cluster_state {
-    struct api_answer state, policy;
-    Ephor__Snapshot *snapshot;
-};
-
-static int fetch(const struct ctl *ctl, const char *path, struct api_answer *answer,
-                 struct errbuf *e)
-{
-    int err = api_call_server(&ctl->server, path, NULL, FETCH_MS, answer, e);
-    if (err != ERR_OK || answer->status == 200)
-        return err;
-    if (answer->status == 401 || answer->status == 403)
-        return err_set(e, ERR_DENIED, "only operators may read the state of the cluster");
-    return err_set(e, ERR_REFUSED, "ephord does not provide its state (HTTP status %u)",
-                   answer->status);
-}
-
-static int fetch_state(const struct ctl *ctl, struct cluster_state *c, struct errbuf *e)
-{
-    char path[80];
-    if (fetch(ctl, "/api/v1/config/state", &c->state, e) != ERR_OK)
-        return ERR_REFUSED;
-    c->snapshot = ephor__snapshot__unpack(NULL, c->state.body.size,
-                                          (const uint8_t *)buf_string(&c->state.body));
-    if (c->snapshot == NULL)
-        return err_set(e, ERR_PROTOCOL, "the state that ephord sent cannot be read");
-    if (c->snapshot->policy.len > 0) /* It has the discovered nodes. */
-        return ERR_OK;
-    text_format(path, sizeof(path), "/api/v1/config/policy?number=%llu",
-                (unsigned long long)c->snapshot->policy_index);
-    return fetch(ctl, path, &c->policy, e);
-}
-
-static int restore(const struct cluster_state *c, struct machine *machine, struct errbuf *e)
-{
-    const ProtobufCBinaryData policy = bytes_of_buf(&c->policy.body);
-    machine->at_hand = policy.len == 0 ? NULL : shared_bytes_take(&policy, -1);
-    int err = machine_become(machine, 0, 0, c->snapshot, e);
-    shared_bytes_drop(machine->at_hand);
-    machine->at_hand = NULL;
-    return err;
-}
-
-static void cluster_state_close(struct cluster_state *c)
-{
-    ephor__snapshot__free_unpacked(c->snapshot, NULL);
-    api_answer_close(&c->state);
-    api_answer_close(&c->policy);
-}
 
 /* `active` stays empty if the file contains the active policy. */
 static int start_from_cluster(const struct ctl *ctl, const struct conf *conf, struct machine *fresh,
@@ -86,16 +35,16 @@ static int start_from_cluster(const struct ctl *ctl, const struct conf *conf, st
     struct cluster_state c = {.snapshot = NULL};
     char digest[DIGEST_SIZE];
     policy_digest(conf_packed(conf), digest);
-    int err = fetch_state(ctl, &c, e);
+    int err = cluster_state_fetch(ctl, &c, e);
     if (err == ERR_OK)
-        err = restore(&c, fresh, e);
+        err = cluster_state_restore(&c, fresh, e);
     if (err == ERR_OK && ctl->wants_failures &&
         strcmp(fresh->core->name, conf_policy(conf)->name) != 0)
         err = err_set(e, ERR_REFUSED, "ephord runs another cluster, '%s'", fresh->core->name);
     bool differs = err == ERR_OK && strcmp(digest_of_expansion(digest),
                                            digest_of_expansion(fresh->policy_digest)) != 0;
     if (differs)
-        err = restore(&c, active, e);
+        err = cluster_state_restore(&c, active, e);
     if (err == ERR_OK)
         err = start_state_make(fresh, differs ? conf_packed(conf) : NULL, e);
     if (err == ERR_OK && differs)
