@@ -319,6 +319,7 @@ struct member_instance {   /* What else the ledger knows of the instance on a me
     int64_t halt_again_ms; /* Its stop as a clone has failed, and is not repeated until then. */
     uint8_t failed_halts;  /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;        /* It is part of a clone, and Ephor has stopped it. */
+    bool was_launched;     /* Ephor has ordered its start since the boot. */
     bool is_declared;      /* A person has said that it is stopped. */
 };
 

@@ -101,6 +101,7 @@ static void silence_list(struct simulation *p, int32_t first, int64_t at_ms)
 
 void simulation_silence_node(struct simulation *p, int32_t node, int64_t at_ms)
 {
+    simulation_positions_lose_node(p->core, node);
     const struct core *core = p->core;
     silence_list(p, core_node(core, node)->checks, at_ms);
     for (int32_t i = core_node(core, node)->members; i != NONE;

@@ -8,6 +8,22 @@
 
 #include <string.h>
 
+static void lose(struct replica *replica)
+{
+    memset(&replica->position, 0, sizeof(replica->position));
+    memcpy(replica->problem, "down", sizeof("down"));
+}
+
+void simulation_positions_lose_node(struct core *core, int32_t node)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        struct replication *r = replication_of(core, core_member(core, i)->service);
+        if (r != NULL)
+            lose(replication_replica(core, r, i));
+    }
+}
+
 void simulation_positions(struct core *core, int32_t service, simulation_answers_fn *answers,
                           const void *data)
 {
@@ -26,8 +42,7 @@ void simulation_positions(struct core *core, int32_t service, simulation_answers
         bool follows = has_source && p->is_known && !position_has_diverged(p, &r->seen);
         replica->boots_as_standby |= !r->is_reported;
         if (!answers(data, i)) {
-            memset(p, 0, sizeof(*p));
-            memcpy(replica->problem, "down", sizeof("down"));
+            lose(replica);
         } else if (is_assumed || follows || i == primary) {
             *p = r->seen;
             p->role = POSITION_STANDBY;

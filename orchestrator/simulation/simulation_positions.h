@@ -10,4 +10,7 @@ typedef bool simulation_answers_fn(const void *data, int32_t member);
 void simulation_positions(struct core *core, int32_t service, simulation_answers_fn *answers,
                           const void *data);
 
+/* The next regular reading finds no position on this node. */
+void simulation_positions_lose_node(struct core *core, int32_t node);
+
 #endif

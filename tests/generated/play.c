@@ -17,6 +17,7 @@ enum {
     REST_MAX_MS = 900000,
     CONSEQUENCES_MS = 60000, /* A story goes on for so long after its first finding. */
     ADOPTION_MS = 100,
+    STOPPED_MS = 45000,
     SEPARATE_MS = 10000, /* Brief faults that are closer together count as one longer fault. */
 };
 
@@ -29,7 +30,8 @@ struct play {
     int policy;     /* This is the number of the newest one. */
     bool is_offered;
     struct gen_installation offered;
-    uint32_t timed_drains; /* Ephor has to end these by itself. */
+    int64_t start_ms[GEN_SERVICES]; /* The operator has stopped it, and starts it then; or 0. */
+    uint32_t timed_drains;          /* Ephor has to end these by itself. */
 };
 
 /* Most plans have the installation of the previous one. */
@@ -70,6 +72,15 @@ static void look(struct play *p)
     gen_operator_read_source(w);
     if (status.is_paused && !gen_has(w->now.cluster, ON_PAUSE))
         gen_operator_request(VERB_RESUME, GEN_NONE, GEN_NONE, 0);
+    FOR_EACH_BIT (s, gen_services(&w->in)) {
+        if (p->start_ms[s] == 0)
+            continue;
+        p->disturbed_ms = p->judge.records[s].request_ms = w->now_ms;
+        if (p->start_ms[s] > w->now_ms || !status.has_leader)
+            continue;
+        gen_operator_request(VERB_START, s, GEN_NONE, 0);
+        p->start_ms[s] = gen_has(status.requested, s) ? p->start_ms[s] : 0;
+    }
     FOR_EACH_BIT (n, status.drained & ~p->timed_drains)
         if (!gen_has(w->now.machines[n], ON_DRAIN))
             gen_operator_request(VERB_MAINTENANCE_OFF, GEN_NONE, n, 0);
@@ -179,6 +190,9 @@ static void request(struct play *p, const struct gen_event *event, const struct 
     if (f->kind == ON_SWITCHOVER || f->kind == ON_RESTART) {
         gen_operator_request(f->kind == ON_RESTART ? VERB_RESTART : VERB_FAILOVER, f->service,
                              GEN_NONE, 0);
+    } else if (f->kind == ON_HALT) {
+        p->start_ms[f->service] = p->world.now_ms + STOPPED_MS;
+        gen_operator_request(VERB_STOP, f->service, GEN_NONE, 0);
     } else if (f->kind == ON_PAUSE) {
         gen_operator_request(VERB_PAUSE, GEN_NONE, GEN_NONE, 0);
     } else if (f->kind == ON_DRAIN) {

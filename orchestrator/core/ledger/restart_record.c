@@ -291,7 +291,7 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
         journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),
-                    "works again after its start");
+                    "works after its start");
     else if (step->action == ACTION_END_CURED)
         restart_note_cure(core, d->target, effects);
     else if (d->text[0] != '\0')
@@ -312,6 +312,9 @@ static void open_clone_command(struct core *core, const struct plan_step *step,
     if (service_settings(s)->restart_timeout_ms > timeout_ms)
         timeout_ms = service_settings(s)->restart_timeout_ms;
     core_change_member(core, m)->order = is_halt ? core_member_more(core, m)->order : core->index;
+    if (!is_halt)
+        core_change_member(core, m)->instance.is_halted =
+            core_change_member(core, m)->instance.was_launched = true;
     m->rule = RULE_ORDERED;
     restart_set_step(core, m, is_halt ? STEP_HALTING : STEP_RESTARTING,
                      timeout_ms + ORDER_SLACK_MS);
@@ -336,6 +339,8 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
         probe_note_start(core, d->target);
         restart_begin_command(core, m);
     } else if (step->action == ACTION_HALT || step->action == ACTION_LAUNCH) {
+        if (step->action == ACTION_LAUNCH)
+            probe_note_start(core, d->target);
         open_clone_command(core, step, effects);
     } else if (step->action == ACTION_CONFIRM_RESTART) {
         forget_halt(core, m);

@@ -122,7 +122,8 @@ static bool may_launch(const struct core *core, const struct plan_step *step)
 {
     const struct service *s = core_service(core, step->service);
     return is_idle(core, step) && s->is_clone && !s->is_observed &&
-           ledger_instance_of(core, step->decision.target)->is_halted;
+           (ledger_instance_of(core, step->decision.target)->is_halted ||
+            !ledger_has_role(s, step->decision.target));
 }
 
 static bool has_active(const struct core *core, const struct plan_step *step)

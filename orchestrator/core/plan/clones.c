@@ -148,10 +148,10 @@ static enum action halt(const struct core *core, int32_t member, struct decision
     return ACTION_END_RESTART;
 }
 
-static enum action launch(const struct core *core, int32_t member, struct decision *d)
+static enum action launch(const struct core *core, int32_t member, bool is_automatic,
+                          struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
     if (has_reason(core, member, d))
         return ACTION_NONE;
     struct missing missing = order_find_missing(core, m->service, m->node, d);
@@ -159,7 +159,17 @@ static enum action launch(const struct core *core, int32_t member, struct decisi
         order_explain_missing(core, missing.service, RULE_ORDERED, NULL, d);
         return ACTION_NONE;
     }
-    return is_allowed(core, member, stop_request_excuses(core, s), d) ? ACTION_LAUNCH : ACTION_NONE;
+    return is_allowed(core, member, is_automatic, d) ? ACTION_LAUNCH : ACTION_NONE;
+}
+
+/* "Not started yet" is no failure, so no budget or doubt delays it. The restart of a promoted
+ * member also gives it its role back. */
+static bool needs_first_start(const struct core *core, int32_t member)
+{
+    const struct node *node = core_node_of(core, member);
+    return order_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
+           node->verdict != STATE_CRITICAL &&
+           !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }
 
 bool plan_clone(const struct core *core, int32_t member, struct decision *d, enum action *action)
@@ -173,7 +183,11 @@ bool plan_clone(const struct core *core, int32_t member, struct decision *d, enu
     if (!s->is_clone || s->is_observed || ledger_is_busy(m))
         return false;
     if (ledger_instance_of(core, member)->is_halted) {
-        *action = launch(core, member, d);
+        *action = launch(core, member, stop_request_excuses(core, s), d);
+        return true;
+    }
+    if (needs_first_start(core, member)) {
+        *action = launch(core, member, true, d);
         return true;
     }
     *action = wants_halt(core, member, d) ? ACTION_WANT_RESTART : ACTION_NONE;

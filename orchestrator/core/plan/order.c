@@ -37,7 +37,8 @@ bool order_is_unstarted(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     return !m->has_worked && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
-           core_member_more(core, m)->tries == 0 && !ledger_is_outdated(core, member) &&
+           core_member_more(core, m)->tries == 0 &&
+           !ledger_instance_of(core, member)->was_launched && !ledger_is_outdated(core, member) &&
            !core_service(core, m->service)->is_stopped;
 }
 

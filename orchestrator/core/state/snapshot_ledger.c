@@ -7,7 +7,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     bool has_worked = m->has_worked;
     bool has_any = instance.former_index != 0 || instance.halt_again_ms != 0 ||
                    instance.booted_ms != 0 || instance.failed_halts > 0 || instance.is_halted ||
-                   instance.is_declared;
+                   instance.was_launched || instance.is_declared;
     visit_bool(v, &has_worked);
     visit_bool(v, &has_any);
     if (v->mode == VISIT_READ)
@@ -19,6 +19,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     visit_time(v, &instance.halt_again_ms);
     visit_u8(v, &instance.failed_halts, FAILED_STOPS_MAX + 1);
     visit_bool(v, &instance.is_halted);
+    visit_bool(v, &instance.was_launched);
     visit_bool(v, &instance.is_declared);
     if (v->mode == VISIT_READ)
         core_change_member(core, m)->instance = instance;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { JOBS = 256 };
@@ -145,12 +146,29 @@ static void release(struct core_cluster *c, struct job *job)
 
 /* ---------------------------------------------------------------- commands */
 
+int32_t core_actor_read_definition(const Ephor__Service *service)
+{
+    const Ephor__Action *action =
+        service->stop != NULL && service->stop->n_argv > 0 ? service->stop : service->restart;
+    action = action != NULL && action->n_argv > 0 ? action : service->demote;
+    const char *word = action->n_params > 0 ? action->params[0] : action->argv[action->n_argv - 1];
+    return (int32_t)strtol(word + strlen("dir="), NULL, 10);
+}
+
+static int32_t definition_for(const struct core_cluster *c, const struct job *job)
+{
+    Ephor__Service *service = machine_service_for(&c->machine, &job->order);
+    int32_t definition = core_actor_read_definition(service);
+    ephor__service__free_unpacked(service, NULL);
+    return definition;
+}
+
 static const char *probe(const struct core_cluster *c, const struct job *job)
 {
     const struct gen_service *service = &c->w->in.services[job->service];
-    int status = gen_monitor(c->w, job->service, job->order.node, service->definition);
     if (!gen_is(service, TRAIT_AGENT))
         return PROBE_NO_MONITOR;
+    int status = gen_monitor(c->w, job->service, job->order.node, definition_for(c, job));
     if (status == 0 || status == 7)
         return status == 0 && gen_is(service, TRAIT_ACTIVE_ONLY) ? PROBE_ACTIVE : "";
     return status == 8 ? PROBE_ACTIVE : PROBE_BROKEN;
@@ -178,7 +196,7 @@ static void begin_command(struct core_cluster *c, struct job *job)
     struct gen_command command = {.verb = verb_of(c, job),
                                   .service = job->service,
                                   .node = job->order.node,
-                                  .definition = c->w->in.services[job->service].definition,
+                                  .definition = definition_for(c, job),
                                   .order = job->order.id};
     PRE(command.verb != DO_NONE);
     if (instance->command.verb != DO_NONE) { /* It waits for the lock. */

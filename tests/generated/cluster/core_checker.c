@@ -70,7 +70,10 @@ static struct result monitor(const struct core_cluster *c, int32_t i)
     const struct gen_service *settings = &c->w->in.services[check->service];
     int32_t member = core_check(core, i)->target;
     const struct service *service = core_service(core, core_member(core, member)->service);
-    int status = gen_monitor(c->w, check->service, check->node, settings->definition);
+    const Ephor__Service *former = former_definition_of(&c->machine, member);
+    int status =
+        gen_monitor(c->w, check->service, check->node,
+                    former == NULL ? settings->definition : core_actor_read_definition(former));
     if (!gen_has(c->w->lasting.reached[0], check->node))
         return (struct result){STATE_UNKNOWN, EPHOR__CAUSE__CAUSE_SILENT};
     if (status != 0 && status != 8)

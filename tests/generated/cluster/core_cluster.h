@@ -44,4 +44,7 @@ void core_checker_read_positions(struct core_cluster *c, int32_t service, uint64
 void core_actor_open(void);
 int64_t core_actor_work(struct core_cluster *c);
 
+/* Returns the directory that the commands of this service name. */
+int32_t core_actor_read_definition(const Ephor__Service *service);
+
 #endif

@@ -2,6 +2,7 @@
 #include "tests/generated/cluster/cluster.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/machine/discovery/comparison.h"
 #include "orchestrator/simulation/failure_outcome.h"
@@ -29,6 +30,8 @@ struct gen_status gen_operator_read_status(void)
         const struct service *service = core_service(core, i);
         struct health health = health_of_service(core, i);
         uint32_t bit = GEN_BIT(number_of(service_name(service)));
+        status.stopped |= stop_request_excuses(core, service) ? bit : 0;
+        status.requested |= stop_request_find(core, i) == i ? bit : 0;
         status.down |= health.serving == SERVING_NO ? bit : 0;
         status.critical |=
             health_state(health, (enum state)service->verdict) == STATE_CRITICAL ? bit : 0;

@@ -68,6 +68,8 @@ struct gen_status { /* This is what "ephorctl status" shows on the leader. */
     bool has_leader, is_paused;
     uint32_t drained;        /* bits of nodes */
     uint32_t critical, down; /* bits of services */
+    uint32_t requested;      /* A request to stop names these. */
+    uint32_t stopped;        /* on request, or starting again after that */
 };
 
 struct gen_forecast { /* This is what "ephorctl simulate" says about one service. */

@@ -160,7 +160,8 @@ static bool is_possible(const struct gen_judge *j, int32_t service)
 {
     const uint32_t group = j->records[service].group;
     uint32_t required = 0, dependants = 0;
-    if (j->status.is_paused || gen_has(j->w->now.cluster, ON_PAUSE))
+    if (j->status.is_paused || gen_has(j->w->now.cluster, ON_PAUSE) ||
+        (j->status.requested & j->records[service].upstream) != 0)
         return false;
     FOR_EACH_BIT (s, group) {
         const struct gen_record *r = &j->records[s];

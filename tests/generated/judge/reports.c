@@ -2,7 +2,7 @@
  * (PREDICTED), and the end of a drain for a given time (REAL-TIME). */
 #include "tests/generated/judge/judge.h"
 
-enum { REPORTED_MS = 30000, ENDED_MS = 15000 };
+enum { REPORTED_MS = 30000, ENDED_MS = 15000, STARTED_AGAIN_MS = 180000 };
 
 /* ---------------------------------------------------------------- the status */
 
@@ -62,6 +62,9 @@ static void check_status(struct gen_judge *j, int32_t s)
     struct gen_record *r = &j->records[s];
     bool is_wrong = r->is_served ? gen_has(j->status.down, s) && is_surely_served(j, s)
                                  : !gen_has(j->status.critical, s);
+    is_wrong &= !gen_has(j->status.stopped, s) ||
+                ((j->status.requested & r->upstream) == 0 &&
+                 !gen_is_recent(j, j->event_ms[ON_HALT], STARTED_AGAIN_MS));
     r->is_unseen &= is_wrong && is_unseen(j, s);
     if (!is_wrong || r->is_unseen || j->leader_ms == GEN_NEVER || !gen_is_judged(j, s)) {
         r->misreported_ms = GEN_NEVER;

@@ -95,6 +95,7 @@ enum {
     X(STOP, "stop", 4, CONTROLLER, LONG, "is stopped")                                            \
     X(SWITCHOVER, "switchover", 8, SERVICE, INSTANT, "is switched over")                          \
     X(RESTART, "restart-request", 4, SERVICE, INSTANT, "is restarted on request")                 \
+    X(HALT, "stop-request", 4, SERVICE, INSTANT, "is stopped on request for a while")             \
     X(DRAIN, "drain", 9, NODE, LONG, "is drained")                                                \
     X(PAUSE, "pause", 2, CLUSTER, LONG, "Ephor is paused")                                        \
     X(RETUNE, "retune", 2, SERVICE, INSTANT, "gets another interval")                             \
