@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+enum { REFUSED_AGAIN_MS = 10000 };
+
 static void take_steps_on_copy(const struct core *core, struct plan_list *list)
 {
     void *block = calloc(1, core_size(&core->shape));
@@ -46,6 +48,10 @@ struct plan_draft *plan_facts_draft(struct core *core)
     struct plan_list list = {draft->steps, 0, PLAN_STEPS_MAX, NONE};
     if (plan_look(core, &list))
         take_steps_on_copy(core, &list);
+    if (list.refused != NONE) { /* That is a bug, which must not hold up the other services. */
+        stale_note_plan(core, list.refused, core->at_ms + REFUSED_AGAIN_MS);
+        take_steps_on_copy(core, &list);
+    }
     if (list.count == 0 && list.refused == NONE) {
         free(draft);
         return NULL;

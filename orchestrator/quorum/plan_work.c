@@ -67,7 +67,7 @@ void plan_work_propose(struct quorum *q)
         return;
     struct plan_draft *draft = plan_facts_draft(q->machine.core);
     if (draft != NULL && draft->refused != NONE)
-        log_error("planner", "%s: the ledger has refused a step as unsafe; please report this bug",
+        log_error("planner", "%s: its steps are unsafe or never end; please report this bug",
                   service_name(core_service(q->machine.core, draft->refused)));
     if (draft != NULL && draft->message.n_steps > 0) {
         q->is_plan_proposed = true;

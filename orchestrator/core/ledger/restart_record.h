@@ -43,4 +43,11 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
 void restart_take_outcome(struct core *core, int32_t member, const struct fact *f,
                           struct effects *effects);
 
+/* Is this instance of a clone stopped, or about to be? */
+bool restart_is_halting(const struct core *core, int32_t member);
+
+/* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
+ * and its stop might need the very files that are missing. */
+bool restart_is_unstarted(const struct core *core, int32_t member);
+
 #endif

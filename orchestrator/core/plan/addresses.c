@@ -9,6 +9,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/holds.h"
 #include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/rules/address_check.h"
@@ -78,7 +79,7 @@ static bool is_lost(struct address *a)
 static bool is_halted(struct address *a)
 {
     return because(a,
-                   order_is_halting(a->core, a->member) &&
+                   restart_is_halting(a->core, a->member) &&
                        fit_best(a->core, a->vip->service, a->member) != NONE,
                    _("stops its instance"));
 }
@@ -107,7 +108,7 @@ static bool has_failed(struct address *a)
 {
     const struct member *m = core_member(a->core, a->member);
     struct decision restart;
-    if (m->verdict != STATE_CRITICAL || order_is_halting(a->core, a->member))
+    if (m->verdict != STATE_CRITICAL || restart_is_halting(a->core, a->member))
         return false;
     plan_decide_restart(a->core, a->member, NULL, &restart);
     rule_wake(a->d, restart.wake_ms);

@@ -100,8 +100,7 @@ static bool is_allowed(const struct core *core, int32_t member, bool is_automati
     }
     return ((!is_automatic && pause_of(core, m->service) == NULL) ||
             decide_is_allowed(core, m->service, NULL, d)) &&
-           !decide_is_held(core, m->node, m->service, NULL, d) &&
-           command_limit_has_room(core, m->node, NULL, d);
+           !decide_is_held(core, m->node, m->service, NULL, d);
 }
 
 static bool is_blocked(const struct core *core, int32_t member, struct stop_terms terms,
@@ -117,7 +116,7 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
     const struct member *m = core_member(core, member);
     int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
     struct decision held = *d;
-    if (order_is_unstarted(core, member) || !has_reason(core, member, d) ||
+    if (restart_is_unstarted(core, member) || !has_reason(core, member, d) ||
         ledger_has_role(core_service(core, m->service), member))
         return false;
     bool is_automatic =
@@ -127,6 +126,7 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
         return false;
     }
     if (is_allowed(core, member, is_automatic, &held) &&
+        (!is_automatic || command_limit_has_room(core, m->node, NULL, &held)) &&
         !is_blocked(core, member,
                     (struct stop_terms){.index = UINT64_MAX, .backs_off = is_automatic}, &held))
         return true;
@@ -149,6 +149,35 @@ static enum action halt(const struct core *core, int32_t member, struct decision
 }
 
 static enum action launch(const struct core *core, int32_t member, bool is_automatic,
+                          struct decision *d);
+
+/* Clients would otherwise return to an address that is about to move, and lose it once more. */
+static bool lets_heir_start(const struct core *core, int32_t member, bool is_automatic,
+                            struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    int32_t place = dependency_head(core, m->service) == m->service
+                        ? NONE
+                        : order_place_of_group(core, m->service);
+    if (s->active != member || s->vips == NONE)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *other = core_member(core, i);
+        struct decision unused = {.wake_ms = NEVER_MS};
+        if (i == member || (place == NONE ? !core_node(core, m->node)->in_maintenance : i != place))
+            continue;
+        if (ledger_is_busy(other) || (ledger_instance_of(core, i)->is_halted &&
+                                      launch(core, i, is_automatic, &unused) == ACTION_LAUNCH)) {
+            rule_decide(d, NULL, RULE_BUSY, "waiting for its start on %s",
+                        core_node(core, other->node)->name);
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum action launch(const struct core *core, int32_t member, bool is_automatic,
                           struct decision *d)
 {
     const struct member *m = core_member(core, member);
@@ -159,7 +188,11 @@ static enum action launch(const struct core *core, int32_t member, bool is_autom
         order_explain_missing(core, missing.service, RULE_ORDERED, NULL, d);
         return ACTION_NONE;
     }
-    return is_allowed(core, member, is_automatic, d) ? ACTION_LAUNCH : ACTION_NONE;
+    return is_allowed(core, member, is_automatic, d) &&
+                   command_limit_has_room(core, m->node, NULL, d) &&
+                   !lets_heir_start(core, member, is_automatic, d)
+               ? ACTION_LAUNCH
+               : ACTION_NONE;
 }
 
 /* "Not started yet" is no failure, so no budget or doubt delays it. The restart of a promoted
@@ -167,7 +200,7 @@ static enum action launch(const struct core *core, int32_t member, bool is_autom
 static bool needs_first_start(const struct core *core, int32_t member)
 {
     const struct node *node = core_node_of(core, member);
-    return order_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
+    return restart_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
            node->verdict != STATE_CRITICAL &&
            !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }

@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -131,7 +132,7 @@ enum action plan_goal(const struct core *core, int32_t service, struct rule_trac
     const struct service *s = core_service(core, service);
     if (s->active == NONE)
         return follow_reasons(core, service, trace, d);
-    if (ledger_is_busy(core_member(core, s->active)) && !order_is_halting(core, s->active)) {
+    if (ledger_is_busy(core_member(core, s->active)) && !restart_is_halting(core, s->active)) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, s->active)->name,
                     ledger_member_help(core_member(core, s->active)));
         return ACTION_NONE;

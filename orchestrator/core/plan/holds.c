@@ -70,10 +70,13 @@ static bool is_one_of_many(struct wish *w)
 static bool lacks_base(struct wish *w)
 {
     for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
-        struct missing missing = order_find_missing(w->core, i, NONE, w->d);
-        bool is_harmed = i == w->service || (core_service(w->core, i)->active != NONE &&
-                                             w->target != service_of(w)->active &&
-                                             cause_urgency(w->rule) != MOVE_FAILURE);
+        bool is_local = i == w->service && service_of(w)->is_clone;
+        struct missing missing = order_find_missing(
+            w->core, i, is_local ? core_member(w->core, w->target)->node : NONE, w->d);
+        bool is_harmed =
+            i == w->service ||
+            (core_service(w->core, i)->active != NONE && service_of(w)->active != NONE &&
+             w->target != service_of(w)->active && cause_urgency(w->rule) != MOVE_FAILURE);
         if (missing.service == NONE || missing.is_coming || !is_harmed ||
             !service_has_stop(core_service(w->core, i)) ||
             (i != w->service && dependency_head(w->core, missing.service) == w->service))
@@ -260,7 +263,7 @@ static const struct {
     {HOLD_FAILED_STOP, WITH_ORIGIN, has_failed_stop, NULL},
     {HOLD_PAUSE, 0, is_paused, is_paused},
     {HOLD_MANY, 0, is_one_of_many, is_one_of_many},
-    {HOLD_BASE, WITH_BOTH, lacks_base, NULL},
+    {HOLD_BASE, WITH_TARGET, lacks_base, NULL},
     {HOLD_MINIMUM, WITH_BOTH, NULL, needs_member},
     {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave, may_still_answer},
     {HOLD_USERS, 0, has_stuck_user, NULL},

@@ -298,7 +298,7 @@ static bool compare(struct move *m)
 
 static bool clear_for_start(struct move *m)
 {
-    if (!service_has_start(m->s) || !await_users(m))
+    if (!service_has_start(m->s) || order_takes_over(m->core, m->s) || !await_users(m))
         return false;
     if (m->action == ACTION_NONE)
         rule_decide(

@@ -26,22 +26,6 @@ int32_t order_place_of_group(const struct core *core, int32_t service)
 
 /* ---------------------------------------------------------------- clones */
 
-bool order_is_halting(const struct core *core, int32_t member)
-{
-    const struct member *m = core_member(core, member);
-    return ledger_instance_of(core, member)->is_halted || ledger_running(m) == COMMAND_HALT ||
-           (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule));
-}
-
-bool order_is_unstarted(const struct core *core, int32_t member)
-{
-    const struct member *m = core_member(core, member);
-    return !m->has_worked && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
-           core_member_more(core, m)->tries == 0 &&
-           !ledger_instance_of(core, member)->was_launched && !ledger_is_outdated(core, member) &&
-           !core_service(core, m->service)->is_stopped;
-}
-
 static bool is_local(const struct core *core, int32_t user, int32_t base)
 {
     const struct service *s = core_service(core, base);
@@ -62,7 +46,7 @@ static bool is_running(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     struct decision unused;
     return (!ledger_instance_of(core, member)->is_halted || ledger_is_busy(m)) &&
-           !order_is_unstarted(core, member) && !node_is_unreachable(core_node(core, m->node)) &&
+           !restart_is_unstarted(core, member) && !node_is_unreachable(core_node(core, m->node)) &&
            pause_of(core, m->service) == NULL &&
            !decide_is_held(core, m->node, m->service, NULL, &unused);
 }
@@ -86,7 +70,7 @@ static int32_t next_instance(const struct core *core, int32_t user, int32_t base
 static bool is_interrupted(const struct core *core, int32_t member)
 {
     enum command_kind kind = ledger_running(core_member(core, member));
-    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || order_is_halting(core, member);
+    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || restart_is_halting(core, member);
 }
 
 /* Does a spread service have enough members that work, without this one? */
@@ -120,18 +104,25 @@ static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
     return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
 }
 
+bool order_takes_over(const struct core *core, const struct service *s)
+{
+    struct ledger_goal goal = ledger_goal(s);
+    return goal.origin == NONE && goal.member != NONE &&
+           (!service_has_start(s) || probe_of(core, goal.member)->instance == INSTANCE_FOUND);
+}
+
 /* A hook may still refuse the move, and a goal whose node was given up is about to be abandoned. */
 static bool is_leaving(const struct core *core, const struct service *s)
 {
     return ledger_progress(s) <= GOAL_BETWEEN && ledger_awaited(s) != COMMAND_HOOK &&
-           !ledger_is_given_up(core, s);
+           !ledger_is_given_up(core, s) && !order_takes_over(core, s);
 }
 
 /* Until its members were probed, a service that Ephor has never placed may well be running. */
 static bool is_gone(const struct core *core, const struct service *s)
 {
     return !s->is_spread && !ledger_is_moving(s) && s->active == NONE &&
-           (s->from != NONE || !instances_may_exist(core, s));
+           (s->from != NONE || (service_has_start(s) && !instances_may_exist(core, s)));
 }
 
 struct going order_find_going(const struct core *core, int32_t service)

@@ -22,13 +22,6 @@ int32_t order_place_of_group(const struct core *core, int32_t service);
  * The instances of a clone are stopped and started one by one. If it requires a service that runs
  * everywhere and has neither addresses nor roles, each instance needs only that on its own node. */
 
-/* Is this instance of a clone stopped, or about to be? */
-bool order_is_halting(const struct core *core, int32_t member);
-
-/* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
- * and its stop might need the very files that are missing. */
-bool order_is_unstarted(const struct core *core, int32_t member);
-
 /* ---- what lies beneath a service */
 
 struct going {
@@ -37,6 +30,9 @@ struct going {
     bool is_urgent;  /* Its outage justifies switching a node off. */
     uint64_t index;  /* This entry has begun its latest step. */
 };
+
+/* Is its goal only to place it where it runs already, which its dependants do not notice? */
+bool order_takes_over(const struct core *core, const struct service *s);
 
 struct going order_find_going(const struct core *core, int32_t service);
 struct going order_find_going_on(const struct core *core, int32_t service, int32_t node);

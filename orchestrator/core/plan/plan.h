@@ -31,7 +31,7 @@ const char *plan_judge_request(const struct core *core, const struct fact *f, ch
 struct plan_list {
     struct plan_step *steps;
     uint32_t count, capacity;
-    int32_t refused; /* The ledger has refused a step for this service, which is a bug; or NONE. */
+    int32_t refused; /* The steps of this service are unsafe or go round in a circle; or NONE. */
 };
 
 /* Looks at the services that have changed, and changes only the marks and times that say when to

@@ -189,6 +189,17 @@ static bool is_full(const struct plan_list *list)
     return list != NULL && list->count == list->capacity;
 }
 
+/* No time passes within a list, and no command ends. A goal that keeps returning would come for
+ * ever. */
+static bool is_circle(const struct plan_list *list, const struct plan_step *step)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; list != NULL && step->action == ACTION_SET_GOAL && i < list->count; i++)
+        count += list->steps[i].action == step->action && list->steps[i].service == step->service &&
+                 list->steps[i].digest == step->digest;
+    return count >= 2;
+}
+
 /* Returns the number of steps that it has taken. */
 static uint32_t take_steps_of(struct core *core, int32_t service, struct plan_list *list,
                               struct effects *effects)
@@ -198,7 +209,8 @@ static uint32_t take_steps_of(struct core *core, int32_t service, struct plan_li
     for (; !is_full(list); count++) {
         struct plan_step step;
         int64_t wake_ms = find_step(core, service, &step);
-        bool is_taken = step.action != ACTION_NONE && settle_take_step(core, &step, effects);
+        bool is_taken = step.action != ACTION_NONE && !is_circle(list, &step) &&
+                        settle_take_step(core, &step, effects);
         PRE(list != NULL || (count < limit && is_taken == (step.action != ACTION_NONE)));
         if (!is_taken) {
             if (step.action != ACTION_NONE)

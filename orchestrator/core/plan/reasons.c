@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/next_step.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -370,8 +371,8 @@ static bool is_redefined(struct look *l)
 /* The instance of a clone stops for something on its own node. */
 static bool is_halted(struct look *l)
 {
-    return !l->s->can_promote && order_is_halting(l->core, l->s->active) && find_other(l) != NONE &&
-           want(l, find_other(l), _("its instance is stopped there"));
+    return !l->s->can_promote && restart_is_halting(l->core, l->s->active) &&
+           find_other(l) != NONE && want(l, find_other(l), _("its instance is stopped there"));
 }
 
 static bool is_drained(struct look *l)

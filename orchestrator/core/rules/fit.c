@@ -9,6 +9,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
@@ -297,6 +298,14 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     return refuse(reason, "%s is full: %u of %u services", node->name, others, node->capacity);
 }
 
+/* Nothing has tried to run this instance, so its checks say nothing about its node. */
+static bool awaits_start(const struct core *core, int32_t member)
+{
+    return core->rules >= RULES_PLANNER &&
+           core_service(core, core_member(core, member)->service)->is_clone &&
+           (restart_is_halting(core, member) || restart_is_unstarted(core, member));
+}
+
 static bool can_come_along(const struct core *core, int32_t head_member, char *reason)
 {
     const struct member *m = core_member(core, head_member);
@@ -305,7 +314,8 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
         char why[TEXT_SIZE];
         text_copy(why, sizeof(why), _("it has no member there"));
         if (core_service(core, i)->is_stopped ||
-            (own != NONE && stands_alone(core, own, why) && fit_has_room(core, own, why)))
+            (own != NONE && (awaits_start(core, own) || stands_alone(core, own, why)) &&
+             fit_has_room(core, own, why)))
             continue;
         return refuse(reason, "%s could not move with it to %s, since %s", name_of(core, i),
                       core_node(core, m->node)->name, why);
