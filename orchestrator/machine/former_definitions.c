@@ -108,7 +108,7 @@ struct adoption {
 
 struct change {
     const Ephor__Service *old, *fresh;
-    bool differs, can_stop;
+    bool differs, can_stop, is_clone;
 };
 
 static bool has_failed_stop(const struct core *core, int32_t member)
@@ -131,7 +131,8 @@ static enum instance_fate review_mark(struct machine *machine, int32_t member,
                    : FATE_NONE;
     bool is_taken_back = !definition_differs(former, change->fresh);
     if (is_taken_back || !change->can_stop ||
-        (has_other_stop && has_failed_stop(machine->core, member)))
+        (has_other_stop && has_failed_stop(machine->core, member) &&
+         (!change->differs || change->is_clone)))
         ledger_forget_definition(machine->core, member);
     return is_taken_back ? FATE_RESTORED : FATE_ORPHANED;
 }
@@ -171,6 +172,7 @@ static void compare_service(struct adoption *adoption, int32_t service,
     const struct change change = {.old = before,
                                   .fresh = after,
                                   .differs = definition_differs(before, after),
+                                  .is_clone = is->is_clone,
                                   .can_stop = adoption->machine->core->rules >= RULES_PLANNER &&
                                               !is->is_observed &&
                                               (is->run == RUN_ACTIVE || is->is_clone)};

@@ -33,6 +33,9 @@
     X(SELF_STARTED, "self-started", "ONE-PRIMARY",                                                 \
       "An instance that a node starts by itself runs next to the active one until Ephor has "      \
       "found and stopped it.")                                                                     \
+    X(LOST_CLONE, "lost-clone", "ORDERED", \
+      "An instance of a clone that cannot be reached holds nothing beneath it, unless it is " \
+      "promoted.") \
     X(DECLARED_STOPPED, "declared-stopped", "ONE-PRIMARY",                                         \
       "A member that a person has wrongly declared stopped runs until Ephor reaches its node "     \
       "again.")                                                                                    \

@@ -182,13 +182,15 @@ struct ledger_instance ledger_instance(const struct core *core, int32_t member)
         .command = of_move.member == member ? of_move : ledger_member_command(core, member)};
 }
 
-/* A definition whose stop has failed, or that has never worked, is being corrected. */
+/* A definition that has never worked is being corrected, and so is that of a clone whose stop has
+ * failed. Another stop would prove nothing about an instance that must not run twice. */
 static bool keeps_definition(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct member_more *more = core_member_more(core, m);
-    if (s->is_observed || more->failed_stops > 0 || more->instance.failed_halts > 0)
+    if (s->is_observed ||
+        (s->is_clone && (more->failed_stops > 0 || more->instance.failed_halts > 0)))
         return false;
     if (s->is_clone && (m->step == STEP_RESTARTING || m->step == STEP_CONFIRMING))
         return true;
@@ -227,9 +229,14 @@ void ledger_note_boot(struct core *core, int32_t member)
         return;
     m->has_worked = false;
     core_node(core, m->node)->is_fallen_stale = core->is_many_stale = true;
-    if (m->has_more && !ledger_is_busy(m))
-        core_change_member(core, m)->instance = (struct member_instance){0};
     struct service *s = core_service(core, m->service);
+    /* A changed monitor is still on probation, so only the new definition would start it again. */
+    uint64_t former_index = s->run == RUN_ACTIVE && s->active == member
+                                ? ledger_instance_of(core, member)->former_index
+                                : 0;
+    if (m->has_more && !ledger_is_busy(m))
+        core_change_member(core, m)->instance =
+            (struct member_instance){.former_index = former_index};
     if (s->has_users)
         core_change_member(core, m)->instance.booted_ms = core->at_ms;
     if (s->is_stop_failed && s->active == member) {

@@ -131,6 +131,7 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
     if (is_done) {
         *instance = (struct member_instance){.is_halted = true};
         m->has_worked = false;
+        probe_note_halt(core, member);
         common_cause_changed(core, member, fall_ms);
         return;
     }
@@ -288,6 +289,8 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
         budget_refund(&more->restarts);
         more->tries -= more->tries > 0;
     }
+    if (m->step == STEP_RESTARTING) /* Its start may have taken place. */
+        forget_halt(core, m);
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
         journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),

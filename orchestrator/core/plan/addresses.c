@@ -68,8 +68,10 @@ static bool is_drained(struct address *a)
 static bool is_lost(struct address *a)
 {
     int64_t patience_ms = vip_patience_ms(a->core, a->vip);
-    if (node_is_off(a->node) || !node_is_unreachable(a->node) || patience_ms == NEVER_MS)
+    if (node_is_off(a->node) || !node_is_unreachable(a->node))
         return because(a, node_is_off(a->node), _("is off"));
+    if (patience_ms == NEVER_MS)
+        return because(a, reasons_is_silent(a->core, a->member, true, a->d), _("is down"));
     if (a->core->at_ms < a->node->reach_since_ms + patience_ms)
         rule_wake(a->d, a->node->reach_since_ms + patience_ms);
     return because(a, a->core->at_ms >= a->node->reach_since_ms + patience_ms,
@@ -78,10 +80,11 @@ static bool is_lost(struct address *a)
 
 static bool is_halted(struct address *a)
 {
-    return because(a,
-                   restart_is_halting(a->core, a->member) &&
-                       fit_best(a->core, a->vip->service, a->member) != NONE,
-                   _("stops its instance"));
+    return because(
+        a,
+        restart_is_halting(a->core, a->member) &&
+            reasons_has_heir(a->core, a->member, fit_best(a->core, a->vip->service, a->member)),
+        _("stops its instance"));
 }
 
 static bool is_unannounced(struct address *a)

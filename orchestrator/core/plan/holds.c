@@ -155,9 +155,11 @@ static bool is_held_down(struct wish *w)
     return move_limits_slow_down(w->core, service_of(w), w->trace, w->d);
 }
 
+/* A service that has to stop anyway would otherwise be interrupted twice. */
 static bool awaits_commands(struct wish *w)
 {
     return activity_moves_by_command(service_of(w)) &&
+           order_find_going(w->core, w->service).service == NONE &&
            !command_limit_has_room(w->core, core_member(w->core, w->target)->node, w->trace, w->d);
 }
 

@@ -195,7 +195,8 @@ static bool stop(struct move *m)
     return take(m, has_instance ? ACTION_STOP : ACTION_SKIP_STOP, "");
 }
 
-/* A node that has come back before it was ended is asked after all. */
+/* A node that has come back before it was ended is asked after all, and so is one whose fencing
+ * is held or fails. */
 static bool enforce_stop(struct move *m)
 {
     const struct node *node = core_node_of(m->core, m->goal.origin);
@@ -211,16 +212,25 @@ static bool enforce_stop(struct move *m)
         return take(m, ACTION_CLEAR, "");
     if (m->command.kind == COMMAND_FENCE && choose_force(m) == ACTION_KEEP)
         return take(m, ACTION_KEEP, "its node can no longer be switched off, or need not be");
-    return true;
+    if (m->command.kind != COMMAND_FENCE || !node_is_reached(node))
+        return true;
+    rule_wake(m->d, m->goal.since_ms + STOP_AGAIN_MS);
+    return m->core->at_ms < m->goal.since_ms + STOP_AGAIN_MS || take(m, ACTION_CLEAR, "");
 }
 
 /* An instance whose stop was taken for granted counts again when its node returns. */
 static bool stop_again(struct move *m)
 {
     if (m->goal.origin == NONE || m->goal.origin == m->goal.member || m->goal.member == NONE ||
-        !service_has_stop(m->s) || core_service_more(m->core, m->s)->is_isolated)
+        !service_has_stop(m->s))
         return false;
     const struct node *node = core_node_of(m->core, m->goal.origin);
+    if (core_service_more(m->core, m->s)->is_isolated) {
+        if (probe_of(m->core, m->goal.origin)->instance != INSTANCE_FOUND)
+            return false;
+        rule_decide(m->d, NULL, RULE_PROBE_FIRST, "it may run on %s again", node->name);
+        return abandon(m);
+    }
     int64_t due_ms =
         core_member_more(m->core, core_member(m->core, m->goal.origin))->unconfirmed_stop_ms;
     if (due_ms > m->core->at_ms)

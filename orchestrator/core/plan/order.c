@@ -79,7 +79,9 @@ static bool has_enough(const struct core *core, const struct service *s, int32_t
     uint32_t count = dependency_count_working(core, s);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++)
         count -= core_member(core, i)->verdict <= STATE_WARNING &&
-                 (i == except || is_interrupted(core, i) || node_is_off(core_node_of(core, i)));
+                 (i == except || is_interrupted(core, i) || node_is_off(core_node_of(core, i)) ||
+                  (ledger_instance_of(core, i)->failed_halts > 0 &&
+                   node_is_unreachable(core_node_of(core, i))));
     return count >= dependency_count_needed(core, s);
 }
 
@@ -104,11 +106,23 @@ static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
     return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
 }
 
+/* Without positions or a monitor, nothing can tell whether it has that role already. */
+static bool may_have_role(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct replication *r = replication_of(core, service);
+    if (r != NULL)
+        return replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
+    return core_service(core, service)->can_promote &&
+           probe_of(core, member)->monitor != MONITOR_AGENT;
+}
+
 bool order_takes_over(const struct core *core, const struct service *s)
 {
     struct ledger_goal goal = ledger_goal(s);
     return goal.origin == NONE && goal.member != NONE &&
-           (!service_has_start(s) || probe_of(core, goal.member)->instance == INSTANCE_FOUND);
+           (!service_has_start(s) || probe_of(core, goal.member)->instance == INSTANCE_FOUND ||
+            may_have_role(core, goal.member));
 }
 
 /* A hook may still refuse the move, and a goal whose node was given up is about to be abandoned. */
@@ -118,11 +132,10 @@ static bool is_leaving(const struct core *core, const struct service *s)
            !ledger_is_given_up(core, s) && !order_takes_over(core, s);
 }
 
-/* Until its members were probed, a service that Ephor has never placed may well be running. */
-static bool is_gone(const struct core *core, const struct service *s)
+/* A service that Ephor has never placed may well be running. */
+static bool is_gone(const struct service *s)
 {
-    return !s->is_spread && !ledger_is_moving(s) && s->active == NONE &&
-           (s->from != NONE || (service_has_start(s) && !instances_may_exist(core, s)));
+    return !s->is_spread && !ledger_is_moving(s) && s->active == NONE && s->from != NONE;
 }
 
 struct going order_find_going(const struct core *core, int32_t service)
@@ -143,9 +156,9 @@ struct going order_find_going_on(const struct core *core, int32_t service, int32
         int32_t local = find_local(core, service, i, node);
         int32_t restarted = local != NONE ? local : find_restarted(core, s);
         if (local != NONE ? !is_interrupted(core, local)
-                          : restarted == NONE && !is_leaving(core, s) && !is_gone(core, s))
+                          : restarted == NONE && !is_leaving(core, s) && !is_gone(s))
             continue;
-        bool is_nowhere = local == NONE && is_gone(core, s);
+        bool is_nowhere = local == NONE && is_gone(s);
         uint64_t index = restarted == NONE ? ledger_move_command(s).id
                                            : ledger_member_command(core, restarted).id;
         if (going.service == NONE || (going.is_gone && !is_nowhere)) {
@@ -200,10 +213,13 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
     const struct node *node = core_node(core, m->node);
     bool is_adopted = ledger_was_moved_by(s, RULE_IN_PLACE) && node->former_boot == 0;
     int64_t booted_ms = ledger_instance_of(core, member)->booted_ms;
+    const struct replication *r = replication_of(core, m->service);
     if (!m->is_known)
         return core->leads_ms + PLACING_MS;
-    if (m->since_ms < booted_ms && probe_of(core, member)->monitor != MONITOR_AGENT &&
-        replication_of(core, m->service) == NULL)
+    if (r != NULL && r->seen_ms < m->since_ms &&
+        r->promoted_ms < m->since_ms) /* It may have come back as a standby. */
+        return m->since_ms + r->interval_ms + r->position_timeout_ms;
+    if (m->since_ms < booted_ms && probe_of(core, member)->monitor != MONITOR_AGENT && r == NULL)
         return booted_ms + JUDGED_MAX_MS;
     if (is_adopted || s->since_ms >= node->reach_since_ms)
         return 0;

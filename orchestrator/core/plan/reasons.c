@@ -337,25 +337,24 @@ static bool has_expired(struct look *l)
     return want(l, find_other(l), why);
 }
 
-/* Rule 19 for a service whose checks need SSH, and whose node has no lease that would expire. */
-static bool is_silent(struct look *l, bool has_lease)
+bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, struct decision *d)
 {
-    const struct node *node = node_of(l);
+    const struct node *node = core_node_of(core, member);
     int64_t due_ms = node->reach_since_ms + SILENT_MS;
     if (!node->is_silent || !node_is_unreachable(node) || node->keeping == KEEPING_YES ||
-        (has_lease && node->keeping == KEEPING_UNSEEN) || active_of(l)->verdict != STATE_UNKNOWN ||
-        find_other(l) == NONE)
+        (has_lease && node->keeping == KEEPING_UNSEEN) ||
+        core_member(core, member)->verdict != STATE_UNKNOWN)
         return false;
-    if (l->core->at_ms < due_ms)
-        rule_wake(l->d, due_ms);
-    return l->core->at_ms >= due_ms;
+    if (core->at_ms < due_ms)
+        rule_wake(d, due_ms);
+    return core->at_ms >= due_ms;
 }
 
 static bool is_lost(struct look *l)
 {
     bool has_lease = l->s->vips != NONE || role_lease_of(l->core, l->s) != NULL;
     return (address_loss_is_certain(l->core, l->service, l->trace, l->d) ||
-            is_silent(l, has_lease)) &&
+            (reasons_is_silent(l->core, l->s->active, has_lease, l->d) && find_other(l) != NONE)) &&
            fail_over(l, has_lease ? _("its addresses expired with their leases")
                                   : _("its node is down"));
 }
@@ -368,11 +367,19 @@ static bool is_redefined(struct look *l)
            want(l, l->s->active, _("its definition has changed"));
 }
 
-/* The instance of a clone stops for something on its own node. */
+bool reasons_has_heir(const struct core *core, int32_t member, int32_t other)
+{
+    return restart_is_halting(core, member) && other != NONE &&
+           order_find_going_on(core, core_member(core, other)->service,
+                               core_member(core, other)->node)
+                   .service == NONE;
+}
+
 static bool is_halted(struct look *l)
 {
-    return !l->s->can_promote && restart_is_halting(l->core, l->s->active) &&
-           find_other(l) != NONE && want(l, find_other(l), _("its instance is stopped there"));
+    return l->s->is_clone && !l->s->can_promote &&
+           reasons_has_heir(l->core, l->s->active, find_other(l)) &&
+           want(l, find_other(l), _("its instance is stopped there"));
 }
 
 static bool is_drained(struct look *l)

@@ -43,4 +43,10 @@ void reasons_explain_stop(const struct core *core, int32_t service, struct rule_
 bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
                              struct decision *d);
 
+/* Rule 19 for a member whose checks need SSH, and whose node has no lease that would expire. */
+bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, struct decision *d);
+
+/* Does this instance of a clone stop for something that the other one, if any, does not need? */
+bool reasons_has_heir(const struct core *core, int32_t member, int32_t other);
+
 #endif

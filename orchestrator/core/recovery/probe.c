@@ -377,6 +377,12 @@ void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
     note_change(core, member);
 }
 
+void probe_note_halt(struct core *core, int32_t member)
+{
+    if (probe_of(core, member)->instance == INSTANCE_FOUND)
+        change(core, member)->instance = INSTANCE_MANAGED;
+}
+
 static void forget_member(struct core *core, int32_t member)
 {
     bool has_address = probe_of(core, member)->has_address;

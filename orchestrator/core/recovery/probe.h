@@ -39,6 +39,7 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects);
 int64_t probe_next_ms(const struct core *core, int32_t service);
 void probe_outcome(struct core *core, const struct fact *f, struct effects *effects);
 
+void probe_note_halt(struct core *core, int32_t member); /* of an instance of a clone */
 void probe_note_start(struct core *core, int32_t member);
 void probe_note_address(struct core *core, int32_t member, bool has_address);
 /* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */

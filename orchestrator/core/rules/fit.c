@@ -298,11 +298,19 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     return refuse(reason, "%s is full: %u of %u services", node->name, others, node->capacity);
 }
 
-/* Nothing has tried to run this instance, so its checks say nothing about its node. */
+/* Nothing has tried to run this follower, or it lacks what its group has yet to start. Its checks
+ * then say nothing about its node. */
 static bool awaits_start(const struct core *core, int32_t member)
 {
-    return core->rules >= RULES_PLANNER &&
-           core_service(core, core_member(core, member)->service)->is_clone &&
+    int32_t service = core_member(core, member)->service;
+    if (core->rules < RULES_PLANNER)
+        return false;
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (dependency_head(core, i) == dependency_head(core, service) &&
+            core_service(core, i)->active == NONE && core_service(core, i)->run == RUN_ACTIVE &&
+            can_begin(core, member, false, NULL))
+            return true;
+    return core_service(core, service)->is_clone &&
            (restart_is_halting(core, member) || restart_is_unstarted(core, member));
 }
 

@@ -139,7 +139,9 @@ static void observe_monitor(struct whole_controller *c, const Ephor__Check *chec
 {
     const struct gen_world *w = whole_cluster_world();
     struct actor *actor = c->actor.is_up ? c->actor.data : NULL;
-    const char *definition = check->argv[check->n_argv - 1] + strlen("dir=");
+    const Ephor__Action *former = actor == NULL ? NULL : agent_find_former(actor, check->target);
+    const char *definition =
+        (former != NULL ? former->params[0] : check->argv[check->n_argv - 1]) + strlen("dir=");
     struct exec_result result = {.end = EXEC_EXITED, .out = "", .err = ""};
     result.code = gen_monitor(w, service, node, (int32_t)strtol(definition, NULL, 10));
     if (actor == NULL || !gen_has(w->lasting.reached[number_of(c)], node)) {

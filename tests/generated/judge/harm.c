@@ -44,6 +44,9 @@ static bool has_own_reason(const struct gen_judge *j, int32_t s)
     const struct gen_world *w = j->w;
     if (!gen_is_served(w, &w->lasting, s))
         return true;
+    FOR_EACH_BIT (n, w->in.services[s].members)
+        if ((w->instances[s][n].definitions & ~GEN_BIT(w->in.services[s].definition)) != 0)
+            return true;
     /* Its addresses are spread again after every failure, and at the beginning. */
     if (gen_is(&w->in.services[s], TRAIT_SPREAD) && gen_is(&w->in.services[s], TRAIT_TWO_ADDRESSES))
         return true;

@@ -4,13 +4,15 @@
 
 #include "orchestrator/base/text.h"
 
-enum { PROBED_MS = 30000, EPOCHS_OF_A_HISTORY = 500 };
+enum { NOTICED_MS = 1000, PROBED_MS = 30000, EPOCHS_OF_A_HISTORY = 500 };
 
 void gen_instances_review(struct gen_judge *j, int32_t s)
 {
     struct gen_record *r = &j->records[s];
     uint32_t nodes = gen_active_nodes(j->w, s);
     gen_note_until(j, &r->active_ms, nodes != 0);
+    FOR_EACH_BIT (n, j->w->in.services[s].members)
+        gen_note_until(j, &r->instance_ms[n], gen_has(nodes, n));
     if (nodes != 0) {
         r->active_node = __builtin_ctz(nodes);
         r->is_end_known = false;
@@ -105,6 +107,9 @@ static const char *find_proof(const struct gen_judge *j, int32_t s)
     if (r->active_node == GEN_NONE)
         return "never-started";
     const struct gen_node_record *node = &j->nodes[r->active_node];
+    FOR_EACH_BIT (n, gen_is_exclusive(&j->w->in.services[s]) ? 0 : j->w->in.services[s].members)
+        if (gen_is_recent(j, r->instance_ms[n], gen_notice_ms(j, s)) && !gen_is_reached(j, n))
+            return NULL;
     if (r->is_end_known)
         return "stopped";
     if (node->is_fenced)
@@ -153,7 +158,10 @@ static void check_dependants(struct gen_judge *j, const struct gen_command *c,
             const char *state = describe_dependant(j, dependant, n);
             char details[GEN_KIND_SIZE];
             if (gen_excuse(j, EXCEPTION_SELF_STARTED, instance->is_self_started) ||
-                gen_excuse(j, EXCEPTION_CLOSED_PORTS, instance->is_expired))
+                gen_excuse(j, EXCEPTION_CLOSED_PORTS, instance->is_expired) ||
+                gen_excuse(j, EXCEPTION_LOST_CLONE,
+                           !gen_is_exclusive(&j->w->in.services[dependant]) &&
+                               gen_is_recent(j, j->nodes[n].reached_ms, NOTICED_MS)))
                 continue;
             text_format(details, sizeof(details), "%s %s by-%s", distance(j, dependant, c->service),
                         state, gen_verb_words[c->verb]);
@@ -197,7 +205,9 @@ void gen_instances_check_command(struct gen_judge *j, const struct gen_command *
         return;
     bool ends = gen_deactivates(w, c);
     /* Of a service that runs everywhere, the other instances may only just have died. */
-    if (ends && active == GEN_BIT(c->node) &&
+    bool is_surplus = w->instances[c->service][c->node].is_self_started &&
+                      (j->records[c->service].claims & ~GEN_BIT(c->node)) != 0;
+    if (ends && active == GEN_BIT(c->node) && !gen_excuse(j, EXCEPTION_SELF_STARTED, is_surplus) &&
         (gen_is_exclusive(service) || service->members == active))
         check_dependants(j, c, BREACH_EARLY_STOP);
     bool is_redundant = !ends && gen_has(active, c->node) &&

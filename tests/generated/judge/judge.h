@@ -94,8 +94,9 @@ struct gen_record { /* of one service */
     /* instances.c */
     int64_t active_ms; /* It was last active then, on active_node. */
     int32_t active_node;
-    bool is_end_known;     /* Ephor has ended that instance itself. */
-    uint32_t failed_stops; /* bits of nodes */
+    int64_t instance_ms[GEN_NODES]; /* It was last active there then. */
+    bool is_end_known;              /* Ephor has ended that instance itself. */
+    uint32_t failed_stops;          /* bits of nodes */
     struct gen_times named, orders[GEN_NODES];
     /* harm.c */
     int64_t reason_ms, request_ms;

@@ -75,11 +75,25 @@ static bool ends_by_lease(const struct gen_judge *j, int32_t s, int32_t node)
            !(gen_is(service, TRAIT_REPLICATED) && gen_is(service, TRAIT_SELF_STARTING));
 }
 
+static bool has_stop_fault(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    return (j->w->now.instances[s][node] & stop_faults) != 0;
+}
+
+/* All instances of a clone have to stop for what they require. */
+static bool has_stuck_instance(const struct gen_judge *j, int32_t s)
+{
+    FOR_EACH_BIT (n, gen_is(&j->w->in.services[s], TRAIT_AGENT) ? j->w->in.services[s].members : 0)
+        if (gen_runs(j->w, s, n) && gen_is_reached(j, n) && has_stop_fault(j, s, n))
+            return true;
+    return false;
+}
+
 /* A node that answers is fenced only for the service that has failed, or for its group. */
 static bool can_end_on(const struct gen_judge *j, int32_t s, int32_t node, bool may_fence)
 {
     const struct gen_service *service = &j->w->in.services[s];
-    bool is_stuck = (j->w->now.instances[s][node] & stop_faults) != 0 && gen_is_exclusive(service);
+    bool is_stuck = has_stop_fault(j, s, node) && gen_is_exclusive(service);
     if (gen_is_reached(j, node))
         return !is_stuck || (may_fence && can_fence(j, node));
     return gen_is_unreached(j, node) &&
@@ -177,8 +191,8 @@ static bool is_possible(const struct gen_judge *j, int32_t service)
         if (!j->records[s].is_served || j->records[s].reason_ms == GEN_NEVER ||
             gen_may_lack_place(j, s) || !can_end(j, s, false))
             return false;
-    FOR_EACH_BIT (s, dependants & ~group)
-        if (!can_end(j, s, false))
+    FOR_EACH_BIT (s, dependants)
+        if (has_stuck_instance(j, s) || (!gen_has(group, s) && !can_end(j, s, false)))
             return false;
     return has_place(j, group);
 }
