@@ -307,6 +307,8 @@ struct gen_finding gen_play(const struct gen_plan *plan, enum gen_telling tellin
         gen_world_repair(&p->world);
         come_to_rest(p, REST_MS, QUIET_MS);
     }
+    if (telling >= TELLS_JOURNAL)
+        gen_operator_tell_why(&p->world);
     gen_cluster_close();
     return p->judge.finding;
 }

@@ -120,7 +120,7 @@ enum stop_stage stop_request_stage(const struct core *core, const struct service
 static bool is_order(enum rule rule)
 {
     return rule == RULE_STOPPED || rule == RULE_ORDERED || rule == RULE_TOGETHER ||
-           rule == RULE_WAITING || rule == RULE_BUSY || rule == RULE_PAUSED;
+           rule == RULE_WAITING || rule == RULE_BUSY;
 }
 
 static bool awaits_failed_base(const struct core *core, int32_t service)

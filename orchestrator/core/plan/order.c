@@ -106,13 +106,13 @@ static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
     return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
 }
 
-/* Without positions or a monitor, nothing can tell whether it has that role already. */
+/* Only a position or a monitor can tell that it lacks that role. */
 static bool may_have_role(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
     const struct replication *r = replication_of(core, service);
     if (r != NULL)
-        return replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
+        return replication_replica(core, r, member)->position.role != POSITION_STANDBY;
     return core_service(core, service)->can_promote &&
            probe_of(core, member)->monitor != MONITOR_AGENT;
 }

@@ -40,6 +40,7 @@ struct core *gen_cluster_copy_state(void); /* for a forecast; the caller frees i
 /* ---- operator.c: what ephorctl does */
 
 struct gen_status gen_operator_read_status(void);
+void gen_operator_tell_why(const struct gen_world *w);
 bool gen_operator_simulate_power_loss(int32_t node, struct gen_forecast forecasts[GEN_SERVICES]);
 void gen_operator_request(enum verb verb, int32_t service, int32_t node, int64_t for_ms);
 bool gen_operator_is_adopted(int number);

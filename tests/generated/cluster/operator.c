@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/questions.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/machine/discovery/comparison.h"
 #include "orchestrator/simulation/failure_outcome.h"
@@ -37,6 +38,17 @@ struct gen_status gen_operator_read_status(void)
             health_state(health, (enum state)service->verdict) == STATE_CRITICAL ? bit : 0;
     }
     return status;
+}
+
+void gen_operator_tell_why(const struct gen_world *w)
+{
+    const struct machine *machine = gen_cluster_machine();
+    for (int32_t i = 0; machine != NULL && i < core_service_count(machine->core); i++) {
+        struct decision d;
+        core_decide(machine->core, i, NULL, &d);
+        gen_tell(w, "    why %s: %s (rule %d)", service_name(core_service(machine->core, i)),
+                 d.text, d.rule);
+    }
 }
 
 bool gen_operator_simulate_power_loss(int32_t node, struct gen_forecast forecasts[GEN_SERVICES])
