@@ -127,7 +127,7 @@ static bool awaits_failed_base(const struct core *core, int32_t service)
 {
     int32_t head = dependency_head(core, service);
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (core_service(core, i)->verdict == STATE_CRITICAL)
+        if (core_service(core, i)->verdict == STATE_CRITICAL || awaits_failed_base(core, i))
             return true;
     return head != service && core_service(core, head)->verdict == STATE_CRITICAL;
 }

@@ -226,7 +226,9 @@ static bool stop_again(struct move *m)
         return false;
     const struct node *node = core_node_of(m->core, m->goal.origin);
     if (core_service_more(m->core, m->s)->is_isolated) {
-        if (probe_of(m->core, m->goal.origin)->instance != INSTANCE_FOUND)
+        uint8_t instance = probe_of(m->core, m->goal.origin)->instance;
+        if (!node_takes_commands(node) ||
+            (instance != INSTANCE_FOUND && instance != INSTANCE_POSSIBLE))
             return false;
         rule_decide(m->d, NULL, RULE_PROBE_FIRST, "it may run on %s again", node->name);
         return abandon(m);

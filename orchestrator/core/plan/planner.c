@@ -120,6 +120,18 @@ static bool plan_members(const struct core *core, struct plan_step *step, int64_
     return false;
 }
 
+/* A node reports an expired lease anew after each try, so that reason only seems to have passed. */
+static bool is_calm(const struct core *core, const struct service *s, struct decision *d)
+{
+    if (ledger_is_moving(s) || (d->rule != RULE_HEALTHY && d->rule != RULE_FAILBACK_MANUAL) ||
+        !move_remembers_failure(core, s))
+        return false;
+    int64_t due_ms = ledger_was_moved_by(s, RULE_ROLE_LEASE) ? order_retry_ms(core, s) : 0;
+    if (due_ms > core->at_ms)
+        rule_wake(d, due_ms);
+    return due_ms <= core->at_ms;
+}
+
 static enum action plan_upkeep(const struct core *core, int32_t service, struct decision *d,
                                int32_t *vip)
 {
@@ -133,8 +145,7 @@ static enum action plan_upkeep(const struct core *core, int32_t service, struct 
     }
     if (s->is_spread || s->active == NONE || ledger_progress(s) < GOAL_SERVING)
         return ACTION_NONE;
-    if (!ledger_is_moving(s) && (d->rule == RULE_HEALTHY || d->rule == RULE_FAILBACK_MANUAL) &&
-        move_remembers_failure(core, s))
+    if (is_calm(core, s, d))
         return ACTION_CALM;
     return plan_stray_address(core, service, d, vip);
 }

@@ -228,6 +228,12 @@ static bool is_away_from_head(struct look *l)
                     core_node_of(l->core, l->head->active)->name, reason);
         return true;
     }
+    if (plan_goal(l->core, head_of(l), NULL, &(struct decision){.wake_ms = NEVER_MS}) ==
+        ACTION_SET_GOAL) {
+        rule_decide(l->d, l->trace, RULE_TOGETHER, "it follows %s, which %s", service_name(l->head),
+                    _("is being moved"));
+        return true;
+    }
     if (!ledger_was_moved_by(l->head, RULE_OPERATOR))
         l->wish.holds |= HOLD_MANY;
     text_format(why, sizeof(why), _("%s is there"), service_name(l->head));
