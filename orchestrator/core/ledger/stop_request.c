@@ -152,7 +152,7 @@ static int64_t find_address_grace_ms(const struct core *core, const struct servi
 static bool is_starting(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    if (awaits_failed_base(core, service))
+    if (awaits_failed_base(core, service) || ledger_awaited(s) == COMMAND_FENCE)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (ledger_instance_of(core, i)->is_halted &&

@@ -176,7 +176,9 @@ static bool has_left_many_nodes(struct wish *w)
 
 static bool would_lose_data(struct wish *w)
 {
-    return !promotion_allows(w->core, w->service, w->rule, &w->target, w->trace, w->d);
+    int32_t chosen = w->target;
+    return !promotion_allows(w->core, w->service, w->rule, &w->target, w->trace, w->d) ||
+           (w->target != chosen && (w->holds & HOLD_BASE) != 0 && lacks_base(w));
 }
 
 static bool keeps_site(struct wish *w)

@@ -310,12 +310,14 @@ static bool compare(struct move *m)
 
 static bool clear_for_start(struct move *m)
 {
-    if (!service_has_start(m->s) || order_takes_over(m->core, m->s) || !await_users(m))
+    int32_t user = m->s->has_users ? order_find_active_user(m->core, m->service) : NONE;
+    bool is_unnoticed = user != NONE && order_takes_over(m->core, m->s) &&
+                        !ledger_is_moving(core_service(m->core, user));
+    if (!service_has_start(m->s) || is_unnoticed || !await_users(m))
         return false;
     if (m->action == ACTION_NONE)
-        rule_decide(
-            m->d, NULL, RULE_ORDERED, "%s has to stop first",
-            service_name(core_service(m->core, order_find_active_user(m->core, m->service))));
+        rule_decide(m->d, NULL, RULE_ORDERED, "%s has to stop first",
+                    service_name(core_service(m->core, user)));
     return m->action != ACTION_NONE || wait_for_others(m);
 }
 

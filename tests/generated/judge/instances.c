@@ -206,7 +206,8 @@ void gen_instances_check_command(struct gen_judge *j, const struct gen_command *
     bool ends = gen_deactivates(w, c);
     /* Of a service that runs everywhere, the other instances may only just have died. */
     bool is_surplus = w->instances[c->service][c->node].is_self_started &&
-                      (j->records[c->service].claims & ~GEN_BIT(c->node)) != 0;
+                      ((j->records[c->service].claims & ~GEN_BIT(c->node)) != 0 ||
+                       gen_is_recent(j, j->nodes[c->node].booted_ms, PROBED_MS));
     if (ends && active == GEN_BIT(c->node) && !gen_excuse(j, EXCEPTION_SELF_STARTED, is_surplus) &&
         (gen_is_exclusive(service) || service->members == active))
         check_dependants(j, c, BREACH_EARLY_STOP);
