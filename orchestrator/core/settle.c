@@ -180,6 +180,7 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
         bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
         onset_note_service(core, s, state);
         s->verdict = (uint8_t)state;
+        core->is_to_diagnose = true;
         if (has_recovered)
             shared_cause_note_recovery(core, s->state_since_ms);
         s->state_since_ms = core->at_ms;
