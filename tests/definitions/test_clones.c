@@ -18,7 +18,7 @@ TEST(the_first_start_is_in_order_and_stops_nothing)
 {
     cluster_open(MOUNT(1) WEB);
     ck_assert_str_eq(cluster_run(20000),
-                     "restart mount n1, restart mount n2, restart web n1, restart web n2, ");
+                     "start mount n1, start mount n2, start web n1, start web n2, ");
     EXPECT_RUNNING(BOTH_RUN);
 }
 
@@ -82,7 +82,7 @@ TEST(a_node_that_has_booted_starts_them_in_order, .rows = 2)
     cluster_power_off(node);
     ck_assert_str_eq(cluster_run(30000), "");
     cluster_power_on(node);
-    EXPECT(_i ? "restart mount n2, restart web n2, " : "restart mount n1, restart web n1, ");
+    EXPECT(_i ? "start mount n2, start web n2, " : "start mount n1, start web n1, ");
 }
 
 TEST(a_failed_stop_keeps_the_required_service_in_place, .rows = 2)

@@ -278,7 +278,8 @@ TEST(test_a_synchronous_pair_survives_no_failure, .rows = 4)
     play(failures[_i], COMMANDS_SUCCEED);
     assert_down(RULE_NONE, BLAME_SYNCHRONOUS);
     ck_assert(!web->is_unavoidable);
-    replication_at(b.core, 0)->seen.has_synchronous = true; /* the server waits for none */
+    struct replication *r = replication_at(b.core, 0); /* The server waits for none. */
+    r->seen.has_synchronous = replication_replica(b.core, r, 0)->position.has_synchronous = true;
     play(n2, COMMANDS_SUCCEED);
     ck_assert_int_eq(web->result, OUTCOME_UNAFFECTED);
 }

@@ -219,7 +219,9 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
     if (r != NULL && r->seen_ms < m->since_ms &&
         r->promoted_ms < m->since_ms) /* It may have come back as a standby. */
         return m->since_ms + r->interval_ms + r->position_timeout_ms;
-    if (m->since_ms < booted_ms && probe_of(core, member)->monitor != MONITOR_AGENT && r == NULL)
+    if (booted_ms != 0 && (m->verdict == STATE_UNKNOWN ||
+                           (m->since_ms < booted_ms &&
+                            probe_of(core, member)->monitor != MONITOR_AGENT && r == NULL)))
         return booted_ms + JUDGED_MAX_MS;
     if (is_adopted || s->since_ms >= node->reach_since_ms)
         return 0;

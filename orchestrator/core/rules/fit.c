@@ -307,8 +307,7 @@ static bool awaits_start(const struct core *core, int32_t member)
         return false;
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
         if (dependency_head(core, i) == dependency_head(core, service) &&
-            !dependency_is_up(core, i) && core_service(core, i)->run == RUN_ACTIVE &&
-            can_begin(core, member, false, NULL))
+            !dependency_is_up(core, i) && can_begin(core, member, false, NULL))
             return true;
     return core_service(core, service)->is_clone &&
            (restart_is_halting(core, member) || restart_is_unstarted(core, member));
