@@ -25,7 +25,7 @@ struct whole_truth { /* the state after the newest entry that anybody has applie
     struct whole_request request; /* of a person, in the entry that is applied; else all false */
     struct whole_vip_truth vips[WHOLE_VIPS];
     struct {
-        uint8_t phase;
+        uint8_t phase, cause;
         uint64_t order;
         int32_t active;      /* its node, while steady; NONE */
         int32_t member;      /* that is active, in any phase; NONE */

@@ -213,6 +213,8 @@ void gen_instances_check_command(struct gen_judge *j, const struct gen_command *
         check_dependants(j, c, BREACH_EARLY_STOP);
     bool is_redundant = !ends && gen_has(active, c->node) &&
                         gen_has(w->instances[c->service][c->node].definitions, c->definition);
+    if (c->verb == DO_START && !gen_activates(w, c) && !gen_runs(w, c->service, c->node))
+        check_required(j, c); /* of an instance of a clone */
     if (!gen_activates(w, c) || is_redundant)
         return;
     check_alone(j, c);
