@@ -5,6 +5,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -152,7 +153,7 @@ static int64_t find_address_grace_ms(const struct core *core, const struct servi
 static bool is_starting(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
-    if (awaits_failed_base(core, service) || ledger_awaited(s) == COMMAND_FENCE)
+    if (awaits_failed_base(core, service) || fence_awaited(core, service) != NONE)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (ledger_instance_of(core, i)->is_halted &&

@@ -17,6 +17,7 @@
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -300,6 +301,19 @@ static bool await_instance(struct move *m)
     return ledger_is_busy(target) || target->rule == RULE_BUSY ? wait_for_others(m) : abandon(m);
 }
 
+/* It would otherwise be interrupted once more for the drain. Only a move waits for the last writes.
+ */
+static bool avoid_drained_node(struct move *m)
+{
+    const struct node *node = core_node_of(m->core, m->goal.member);
+    if (m->goal.rule != RULE_ORDERED || m->follows || !node->in_maintenance ||
+        replication_of(m->core, m->service) != NULL ||
+        fit_best(m->core, m->service, m->goal.member) == NONE)
+        return false;
+    rule_decide(m->d, NULL, RULE_DRAIN, "%s is in maintenance", node->name);
+    return abandon(m);
+}
+
 static bool compare(struct move *m)
 {
     char why[TEXT_SIZE];
@@ -407,6 +421,7 @@ static const struct {
     {AT(BETWEEN), await_rivals},
     {AT(BETWEEN), await_base},
     {AT(BETWEEN), await_instance},
+    {AT(BETWEEN), avoid_drained_node},
     {AT(BETWEEN), compare},
     {AT(BETWEEN), clear_for_start},
     {AT(BETWEEN), arm},
