@@ -37,6 +37,7 @@ CORE_SOURCES = \
 	orchestrator/core/ledger/causes.c orchestrator/core/ledger/causes.h \
 	orchestrator/core/ledger/data.c orchestrator/core/ledger/data.h \
 	orchestrator/core/ledger/data_choice.c orchestrator/core/ledger/data_choice.h \
+	orchestrator/core/ledger/instance_record.c \
 	orchestrator/core/ledger/ledger.c orchestrator/core/ledger/ledger.h \
 	orchestrator/core/ledger/move_place.c orchestrator/core/ledger/move_place.h \
 	orchestrator/core/ledger/move_record.c orchestrator/core/ledger/move_record.h \
@@ -66,6 +67,8 @@ CORE_SOURCES = \
 	orchestrator/core/plan/order.c orchestrator/core/plan/order.h \
 	orchestrator/core/plan/plan.h \
 	orchestrator/core/plan/reasons.c orchestrator/core/plan/reasons.h \
+	orchestrator/core/plan/reasons_group.c orchestrator/core/plan/reasons_start.c \
+	orchestrator/core/plan/look.c orchestrator/core/plan/look.h \
 	orchestrator/core/plan/restarts.c \
 	orchestrator/core/plan/tie_walk.c orchestrator/core/plan/tie_walk.h \
 	orchestrator/core/recovery/active_members.c \
@@ -106,6 +109,8 @@ CORE_SOURCES = \
 	orchestrator/core/explain.c \
 	orchestrator/core/rules/failover_request.c \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
+	orchestrator/core/rules/fence_rule.c orchestrator/core/rules/fence_rule.h \
+	orchestrator/core/rules/stop_start_request.c \
 	orchestrator/core/rules/fit_best.c \
 	orchestrator/core/rules/held_restarts.c orchestrator/core/rules/held_restarts.h \
 	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \

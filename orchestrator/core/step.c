@@ -158,7 +158,7 @@ static void apply_request(struct core *core, const struct fact *request, struct 
     switch (f->request.verb) {
     case VERB_STOP:
     case VERB_START:
-        stop_request_apply(core, f, effects);
+        request_stop_or_start(core, f, effects);
         break;
     case VERB_FAILOVER:
         request_failover(core, f, effects);

@@ -3,7 +3,8 @@
 #include "orchestrator/machine/fact_message.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/machine/plan_facts.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/steps.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -267,6 +268,35 @@ static uint64_t digest_boot(const Ephor__Reach *reach)
     return reach->reachable ? fact_digest(reach->boot) : 0;
 }
 
+static bool read_step(const void *source, uint32_t i, struct plan_step *step)
+{
+    const Ephor__PlanStep *from = ((const Ephor__PlanSteps *)source)->steps[i];
+    if (from->action >= ACTION_COUNT || from->rule >= RULE_COUNT ||
+        (from->service | from->target | from->vip | from->ask) > INT32_MAX)
+        return false;
+    *step = (struct plan_step){.action = (enum action)from->action,
+                               .service = (int32_t)from->service,
+                               .decision = {.rule = (enum rule)from->rule,
+                                            .acts = from->acts,
+                                            .target = (int32_t)from->target - 1,
+                                            .ask = (int32_t)from->ask,
+                                            .wake_ms = NEVER_MS},
+                               .vip = (int32_t)from->vip,
+                               .digest = from->digest};
+    text_copy(step->decision.text, sizeof(step->decision.text), from->text);
+    return true;
+}
+
+static bool read_steps(const Ephor__PlanSteps *message, struct fact *fact)
+{
+    fact->kind = FACT_STEPS;
+    fact->steps.index = message->index;
+    fact->steps.count = (uint32_t)message->n_steps;
+    fact->steps.read = read_step;
+    fact->steps.source = message;
+    return message->n_steps <= PLAN_STEPS_MAX;
+}
+
 bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, struct fact *fact,
                        struct fact_parts *parts)
 {
@@ -284,7 +314,7 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         return fact_from_request(m->request, fact);
     }
     if (m->body_case == EPHOR__FACT__BODY_STEPS)
-        return plan_facts_read(m->steps, fact);
+        return read_steps(m->steps, fact);
     if (m->body_case == EPHOR__FACT__BODY_CENSUS)
         return census_from_message(m->census, fact, parts->census);
     if (m->body_case == EPHOR__FACT__BODY_POSITIONS)

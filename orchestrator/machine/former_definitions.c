@@ -72,19 +72,6 @@ const Ephor__Service *former_definition_of(const struct machine *machine, int32_
     return find(&machine->former_definitions, machine->core, member);
 }
 
-Ephor__Service *machine_service_for(const struct machine *machine, const struct order *order)
-{
-    Ephor__Service *service = machine_service(machine, order->service);
-    int32_t member = dependency_member_on(machine->core, order->service, order->node);
-    const Ephor__Service *former = member == NONE ? NULL : former_definition_of(machine, member);
-    if (service == NULL)
-        return NULL;
-    definition_complete(service);
-    if (former != NULL)
-        definition_restore(service, former);
-    return service;
-}
-
 /* ---------------------------------------------------------------- a new policy */
 
 static bool has_same_bytes(const struct policy_part *a, const struct policy_part *b)

@@ -35,10 +35,6 @@ void former_definitions_release(struct machine *machine);
 /* Returns what the instance on this member was started with, or NULL for the active definition. */
 const Ephor__Service *former_definition_of(const struct machine *machine, int32_t member);
 
-/* Returns the service with the commands for this order, for the caller to free. NULL: out of
- * memory. */
-Ephor__Service *machine_service_for(const struct machine *machine, const struct order *order);
-
 /* The caller frees the array in the snapshot. Returns false if there is no memory. */
 bool former_definitions_to_snapshot(const struct machine *machine, Ephor__Snapshot *snapshot);
 

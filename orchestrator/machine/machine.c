@@ -2,6 +2,7 @@
 
 #include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/diagnosis/diagnose.h"
 #include "orchestrator/machine/adoption.h"
 #include "orchestrator/machine/discovery/source_facts.h"
@@ -9,6 +10,7 @@
 #include "orchestrator/machine/gap_facts.h"
 #include "orchestrator/machine/histories.h"
 #include "orchestrator/machine/label_downtimes.h"
+#include "orchestrator/machine/policy/definition.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/repair_facts.h"
 #include "orchestrator/proto/message_copy.h"
@@ -72,6 +74,19 @@ Ephor__Service *machine_service(const struct machine *machine, int32_t service)
 {
     return policy_service_at(&machine->shared_policy->bytes, machine->service_places,
                              (size_t)service);
+}
+
+Ephor__Service *machine_service_for(const struct machine *machine, const struct order *order)
+{
+    Ephor__Service *service = machine_service(machine, order->service);
+    int32_t member = dependency_member_on(machine->core, order->service, order->node);
+    const Ephor__Service *former = member == NONE ? NULL : former_definition_of(machine, member);
+    if (service == NULL)
+        return NULL;
+    definition_complete(service);
+    if (former != NULL)
+        definition_restore(service, former);
+    return service;
 }
 
 static bool is_earlier_graft(const struct machine *machine, uint64_t policy_index)

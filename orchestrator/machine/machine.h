@@ -116,6 +116,10 @@ Ephor__Policy *machine_policy(const struct machine *machine);
 /* A service as the policy in force says it, for the caller to free. NULL: out of memory. */
 Ephor__Service *machine_service(const struct machine *machine, int32_t service);
 
+/* Returns the service with the commands for this order, for the caller to free. NULL: out of
+ * memory. */
+Ephor__Service *machine_service_for(const struct machine *machine, const struct order *order);
+
 /* Judges a policy as if its entry were applied now; `refusal` has LINE_SIZE bytes. If `patch` is
  * not NULL and the rules allow it, it receives the short form for the log, which the caller frees.
  */

@@ -1,7 +1,6 @@
 #include "orchestrator/machine/plan_facts.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/text.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/machine/fact_message.h"
 
@@ -77,33 +76,4 @@ void plan_facts_judge(const struct core *core, Ephor__Fact *fact, char text[LINE
     fact->hold = text;
     if (core != NULL && core->rules >= RULES_PLANNER && fact_from_request(fact->request, &request))
         plan_judge_request(core, &request, text);
-}
-
-static bool read_step(const void *source, uint32_t i, struct plan_step *step)
-{
-    const Ephor__PlanStep *from = ((const Ephor__PlanSteps *)source)->steps[i];
-    if (from->action >= ACTION_COUNT || from->rule >= RULE_COUNT ||
-        (from->service | from->target | from->vip | from->ask) > INT32_MAX)
-        return false;
-    *step = (struct plan_step){.action = (enum action)from->action,
-                               .service = (int32_t)from->service,
-                               .decision = {.rule = (enum rule)from->rule,
-                                            .acts = from->acts,
-                                            .target = (int32_t)from->target - 1,
-                                            .ask = (int32_t)from->ask,
-                                            .wake_ms = NEVER_MS},
-                               .vip = (int32_t)from->vip,
-                               .digest = from->digest};
-    text_copy(step->decision.text, sizeof(step->decision.text), from->text);
-    return true;
-}
-
-bool plan_facts_read(const Ephor__PlanSteps *message, struct fact *fact)
-{
-    fact->kind = FACT_STEPS;
-    fact->steps.index = message->index;
-    fact->steps.count = (uint32_t)message->n_steps;
-    fact->steps.read = read_step;
-    fact->steps.source = message;
-    return message->n_steps <= PLAN_STEPS_MAX;
 }

@@ -1,4 +1,4 @@
-/* The steps of the planner on their way into the log, and out of it.
+/* The steps of the planner on their way into the log.
  *
  * One step often leads to the next without any news from outside. The leader finds such a chain by
  * taking the steps on a copy of its state, so that the whole chain costs one commit. */
@@ -7,8 +7,6 @@
 
 #include "orchestrator/core/plan/plan.h"
 #include "orchestrator/proto/ephor.pb-c.h"
-
-enum { PLAN_STEPS_MAX = 1024 }; /* in one entry */
 
 struct plan_draft {
     Ephor__PlanSteps message;
@@ -23,8 +21,5 @@ struct plan_draft *plan_facts_draft(struct core *core);
 
 /* Gives a request the answer of the planner, which the fact then borrows from `text`. */
 void plan_facts_judge(const struct core *core, Ephor__Fact *fact, char text[LINE_SIZE]);
-
-/* The fact borrows the message. Returns false if that has too many steps. */
-bool plan_facts_read(const Ephor__PlanSteps *message, struct fact *fact);
 
 #endif

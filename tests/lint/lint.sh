@@ -61,6 +61,15 @@ past() { # DIR: The old life cycle has one header, and only the core may include
         grep -vE '^orchestrator/core/[^:]+:[0-9]+:#include "orchestrator/core/past/past.h"' |
         sed -E 's/^([^:]+:[0-9]+):.*/\1: past: only the core includes core\/past\/, and only past.h; see core\/questions.h/'
 }
+# The planner may change freely because no entry of the log depends on it. step.c calls it only for forecasts and tests,
+# and consequences.c for the wording of the journal.
+planner() { # DIR
+    (cd "$1" && grep -nE '#include "orchestrator/core/plan/' $(sources "$1" | grep -E '^orchestrator/')) |
+        grep -vE '^orchestrator/(core/(plan/|questions\.c|step\.c)|machine/(plan_facts|consequences)\.[ch])' |
+        sed -E 's/^([^:]+:[0-9]+):.*/\1: planner: the state machine must not depend on core\/plan\/; see core\/questions.h/'
+    (cd "$1" && grep -nE '\<RULES_[A-Z]|(->|\.)rules\>|core/past/' orchestrator/core/plan/*.[ch]) |
+        sed -E 's/^([^:]+:[0-9]+):.*/\1: planner: it has no versions; replace the old behaviour/'
+}
 words_of() { # DIR LIST: Prints the names in a list of core/words.h, as alternatives of a pattern.
     sed -n "/^#define $2(/,/[^\\]\$/ s/^ *X(\([A-Z_]*\),.*/\1/p" "$1/orchestrator/core/words.h" | paste -sd'|'
 }
@@ -146,6 +155,7 @@ cycles() { # OBJECTS...
 own_rules() { # DIR
     layering "$1"
     past "$1"
+    planner "$1"
     ledger "$1"
     libraries "$1"
     banned "$1"
@@ -196,6 +206,8 @@ lint_planted() {
     plant layering orchestrator/actor/node.c '#include "orchestrator/status/view/view.h"'
     plant past orchestrator/core/rules/fit.c '#include "orchestrator/core/past/move.h"'
     plant past orchestrator/machine/replay.c '#include "orchestrator/core/past/past.h"'
+    plant planner orchestrator/core/ledger/steps.c '#include "orchestrator/core/plan/order.h"'
+    plant planner orchestrator/core/plan/holds.c 'bool b = core->rules >= RULES_PLANNER;'
     plant ledger orchestrator/core/rules/sites.c 'case PHASE_ACQUIRING_FIRST:'
     plant ledger orchestrator/core/rules/pause.c 'bool b = now >= STEP_DETACHING;'
     plant ledger orchestrator/core/rules/lapses.c 'bool b = cause != RULE_MOVE;'

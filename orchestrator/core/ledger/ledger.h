@@ -79,9 +79,6 @@ static inline void ledger_forget_failed_stop(struct service *s)
 /* Is the service active on this member, or does an unfinished move begin or end there? */
 bool ledger_involves(const struct service *s, int32_t member);
 
-/* Is it in a cut-over, or held for its data? Then it takes no steps. */
-bool ledger_is_suspended(const struct core *core, int32_t service);
-
 /* The service has not run anywhere under Ephor, and is placed like a new one. */
 void ledger_forget_place(struct service *s);
 
@@ -176,11 +173,24 @@ void ledger_note_boot(struct core *core, int32_t member);
 /* Nothing runs on this member any more, or its definition is the active one again. */
 void ledger_forget_definition(struct core *core, int32_t member);
 
-/* Is that the case? This is faster than ledger_instance. */
+/* Has a move gone on without the word of its node? This is faster than ledger_instance. */
 bool ledger_needs_stop(const struct core *core, int32_t member);
 
 /* Returns such a member whose node takes commands, or NONE. */
 int32_t ledger_find_leftover(const struct core *core, const struct service *s);
+
+/* ACTION_WANT_RESTART with one of these rules asks only for the stop of an instance of a clone. */
+static inline bool ledger_is_halt(enum rule rule)
+{
+    return rule == RULE_ORDERED || rule == RULE_STOPPED || rule == RULE_REDEFINED;
+}
+
+/* Is this instance of a clone stopped, or about to be? */
+bool ledger_is_halting(const struct core *core, int32_t member);
+
+/* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
+ * and its stop might need the very files that are missing. */
+bool ledger_is_unstarted(const struct core *core, int32_t member);
 
 /* ---- copies of the state */
 

@@ -384,20 +384,12 @@ static void note_wait(struct core *core, struct service *s, const struct decisio
         steady_note_decision(core, s, &noted, effects);
 }
 
-void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+static void end_old_instance(struct core *core, const struct plan_step *step,
+                             struct effects *effects)
 {
     struct service *s = core_service(core, step->service);
     const struct decision *d = &step->decision;
-    if (ledger_is_waiting(s)) /* It no longer waits for its turn. */
-        s->rule = RULE_ORDERED;
     switch ((int)step->action) {
-    case ACTION_SET_GOAL:
-    case ACTION_ADOPT:
-    case ACTION_REDIRECT:
-    case ACTION_ABANDON:
-    case ACTION_GIVE_UP:
-        change_goal(core, step, effects);
-        break;
     case ACTION_CLEAR:
         clear(core, s, effects);
         break;
@@ -419,6 +411,16 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
     case ACTION_KEEP:
         keep(core, s, d->text, effects);
         break;
+    default:
+        NEVER("a step that ends no instance");
+    }
+}
+
+static void bring_up(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    struct service *s = core_service(core, step->service);
+    const struct decision *d = &step->decision;
+    switch ((int)step->action) {
     case ACTION_RELEASE:
         release(core, s, effects);
         break;
@@ -456,6 +458,19 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
     default:
         NEVER("a step that is not one of a move");
     }
+}
+
+void move_take_step(struct core *core, const struct plan_step *step, struct effects *effects)
+{
+    struct service *s = core_service(core, step->service);
+    if (ledger_is_waiting(s)) /* It no longer waits for its turn. */
+        s->rule = RULE_ORDERED;
+    if (step->action < ACTION_CLEAR)
+        change_goal(core, step, effects);
+    else if (step->action < ACTION_RELEASE)
+        end_old_instance(core, step, effects);
+    else
+        bring_up(core, step, effects);
 }
 
 /* ---------------------------------------------------------------- facts */

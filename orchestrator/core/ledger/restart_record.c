@@ -264,7 +264,7 @@ static void want_restart(struct core *core, const struct decision *d, struct eff
     struct member *m = core_member(core, d->target);
     const struct service *s = core_service(core, m->service);
     char name[ID_SIZE];
-    if (restart_is_halt(d->rule))
+    if (ledger_is_halt(d->rule))
         journal_add(effects, SEVERITY_INFO, EVENT_DECISION, journal_member(core, d->target, name),
                     "stop it: %s (rule %d, %s)", d->text, d->rule, rule_name(d->rule));
     else if (d->rule != RULE_OPERATOR)
@@ -369,20 +369,4 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
     }
     begin_confirm(core, m, result == RESULT_DONE);
     verdict_ask(core, m->checks, effects);
-}
-
-bool restart_is_halting(const struct core *core, int32_t member)
-{
-    const struct member *m = core_member(core, member);
-    return ledger_instance_of(core, member)->is_halted || ledger_running(m) == COMMAND_HALT ||
-           (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule));
-}
-
-bool restart_is_unstarted(const struct core *core, int32_t member)
-{
-    const struct member *m = core_member(core, member);
-    return !m->has_worked && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
-           core_member_more(core, m)->tries == 0 &&
-           !ledger_instance_of(core, member)->was_launched && !ledger_is_outdated(core, member) &&
-           !core_service(core, m->service)->is_stopped;
 }

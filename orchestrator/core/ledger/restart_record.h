@@ -32,22 +32,9 @@ bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct 
 
 /* ---- under the planner */
 
-/* ACTION_WANT_RESTART with one of these rules asks only for the stop of an instance of a clone. */
-static inline bool restart_is_halt(enum rule rule)
-{
-    return rule == RULE_ORDERED || rule == RULE_STOPPED || rule == RULE_REDEFINED;
-}
-
 bool restart_is_open(const struct member *m);
 void restart_take_step(struct core *core, const struct plan_step *step, struct effects *effects);
 void restart_take_outcome(struct core *core, int32_t member, const struct fact *f,
                           struct effects *effects);
-
-/* Is this instance of a clone stopped, or about to be? */
-bool restart_is_halting(const struct core *core, int32_t member);
-
-/* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
- * and its stop might need the very files that are missing. */
-bool restart_is_unstarted(const struct core *core, int32_t member);
 
 #endif

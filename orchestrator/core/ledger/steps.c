@@ -1,6 +1,8 @@
 #include "orchestrator/core/ledger/steps.h"
 
+#include "orchestrator/core/addresses/cutover.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/address_record.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_record.h"
@@ -11,6 +13,7 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/target_node.h"
 
 #define AT(progress) (1U << GOAL_##progress)
@@ -36,8 +39,19 @@ static bool names_member(const struct core *core, const struct plan_step *step)
 static bool names_goal(const struct core *core, const struct plan_step *step)
 {
     const struct service *s = core_service(core, step->service);
-    return !s->is_spread &&
-           (step->decision.target == NONE ? s->active != NONE : names_member(core, step));
+    bool needs_origin =
+        step->decision.target == NONE || cause_has(step->decision.rule, MOVE_BLAMES_NODE);
+    return !s->is_spread && (!needs_origin || s->active != NONE) &&
+           (step->decision.target == NONE || names_member(core, step));
+}
+
+static bool may_adopt(const struct core *core, const struct plan_step *step)
+{
+    const struct service *s = core_service(core, step->service);
+    return names_member(core, step) &&
+           (!activity_moves_by_command(s) ||
+            ((s->active == NONE || s->is_observed) &&
+             probe_of(core, step->decision.target)->instance == INSTANCE_FOUND));
 }
 
 static bool has_origin(const struct core *core, const struct plan_step *step)
@@ -53,7 +67,7 @@ static bool has_target(const struct core *core, const struct plan_step *step)
 static bool has_no_instance(const struct core *core, const struct plan_step *step)
 {
     const struct service *s = core_service(core, step->service);
-    return s->from == NONE || !service_has_stop(s) || probe_is_repromoting(s);
+    return s->from == NONE || !service_has_stop(s) || (s->can_promote && probe_is_repromoting(s));
 }
 
 static bool is_harmless(const struct core *core, const struct plan_step *step)
@@ -106,8 +120,8 @@ static bool may_want_restart(const struct core *core, const struct plan_step *st
 {
     const struct service *s = core_service(core, step->service);
     return is_idle(core, step) &&
-           (restart_is_halt(step->decision.rule) ? s->is_clone && !s->is_observed
-                                                 : s->can_restart && !ledger_is_moving(s));
+           (ledger_is_halt(step->decision.rule) ? s->is_clone && !s->is_observed
+                                                : s->can_restart && !ledger_is_moving(s));
 }
 
 static bool may_halt(const struct core *core, const struct plan_step *step)
@@ -174,7 +188,7 @@ static const struct {
     bool (*guard)(const struct core *core, const struct plan_step *step);
 } actions[ACTION_COUNT] = {
     [ACTION_SET_GOAL] = {AT(SETTLED), names_goal},
-    [ACTION_ADOPT] = {AT(SETTLED), names_member},
+    [ACTION_ADOPT] = {AT(SETTLED), may_adopt},
     [ACTION_REDIRECT] = {AT(SET) | AT(LEAVING) | AT(BETWEEN), names_member},
     [ACTION_ABANDON] = {AT(SET) | AT(BETWEEN), NULL},
     [ACTION_GIVE_UP] = {AT(BETWEEN) | AT(STARTING) | AT(STARTED) | AT(SERVING), has_target},
@@ -209,6 +223,11 @@ static const struct {
     [ACTION_HALT] = {~0U, may_halt},
     [ACTION_LAUNCH] = {~0U, may_launch},
 };
+
+bool ledger_is_suspended(const struct core *core, int32_t service)
+{
+    return cutover_is_open(core, core_service(core, service)) || data_hold_applies(core, service);
+}
 
 static bool is_whole(const struct core *core, const struct plan_step *step)
 {

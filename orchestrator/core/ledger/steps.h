@@ -60,6 +60,8 @@ enum action {
     ACTION_COUNT,
 };
 
+enum { PLAN_STEPS_MAX = 1024 }; /* in one entry */
+
 struct plan_step {
     enum action action;
     int32_t service;
@@ -77,6 +79,9 @@ static inline bool step_is_note(const struct plan_step *step)
 /* Sums up what the ledger knows of the objects of a step, whose service has to exist. A step from
  * the log is void if that has changed since it was planned. */
 uint32_t step_digest(const struct core *core, const struct plan_step *step);
+
+/* Is it in a cut-over, or held for its data? Then it takes no steps. */
+bool ledger_is_suspended(const struct core *core, int32_t service);
 
 /* Returns false, and changes nothing, if the step does not fit the state or is not safe in it. */
 bool ledger_accept(struct core *core, const struct plan_step *step, struct effects *effects);

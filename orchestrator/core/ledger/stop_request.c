@@ -1,15 +1,11 @@
 #include "orchestrator/core/ledger/stop_request.h"
 
-#include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
-#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
-#include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/rules/fence_rule.h"
 
 /* Clones are not probed, so only their checks show an instance. One that begins to pass so soon
  * after the request may still show the start that the request has interrupted. */
@@ -20,46 +16,23 @@ static bool has_request(const struct core *core, int32_t service)
     return core_service_more(core, core_service(core, service))->stop.since_ms != 0;
 }
 
-/* Returns a stopped service that this one follows or requires, or NONE. */
-static int32_t find_stopped_base(const struct core *core, int32_t service)
-{
-    int32_t head = dependency_head(core, service);
-    if (head != service && core_service(core, head)->is_stopped)
-        return head;
-    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (core_service(core, i)->is_stopped)
-            return i;
-    return NONE;
-}
-
-void stop_request_spread(struct core *core)
-{
-    bool has_grown = false;
-    for (int32_t i = 0; i < core_service_count(core); i++) {
-        struct service *s = core_service(core, i);
-        s->is_stopped = has_request(core, i) && !s->is_observed;
-        has_grown |= s->is_stopped;
-    }
-    while (has_grown) {
-        has_grown = false;
-        for (int32_t i = 0; i < core_service_count(core); i++) {
-            struct service *s = core_service(core, i);
-            if (s->is_stopped || !s->is_tied || s->is_observed ||
-                find_stopped_base(core, i) == NONE)
-                continue;
-            s->is_stopped = has_grown = true;
-        }
-    }
-}
-
 /* Ties have no circles. */
 int32_t stop_request_find(const struct core *core, int32_t service)
 {
     if (!core_service(core, service)->is_stopped)
         return NONE;
     while (service != NONE && !has_request(core, service))
-        service = find_stopped_base(core, service);
+        service = dependency_find_stopped(core, service);
     return service;
+}
+
+void stop_request_explain(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d)
+{
+    const struct service *asked = core_service(core, stop_request_find(core, service));
+    const struct stop_request *stop = &core_service_more(core, asked)->stop;
+    rule_decide(d, trace, RULE_STOPPED, "%s was stopped by %s%s%s", service_name(asked),
+                stop->author, stop->reason[0] != '\0' ? ": " : "", stop->reason);
 }
 
 /* ---------------------------------------------------------------- the state of the service */
@@ -184,127 +157,11 @@ void stop_request_note_failure(struct core *core, struct service *s)
         core_change_service(core, s)->is_resting = false;
 }
 
-/* ---------------------------------------------------------------- requests */
-
-static bool is_left_alone(const struct core *core, int32_t service, char reason[LINE_SIZE])
-{
-    const struct service *s = core_service(core, service);
-    struct decision d = {.wake_ms = NEVER_MS};
-    bool is_held = !decide_is_allowed(core, service, NULL, &d);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && !is_held; i++)
-        is_held = (s->is_clone || core_is_active(core, i)) &&
-                  decide_is_held(core, core_member(core, i)->node, service, NULL, &d);
-    if (is_held)
-        text_format(reason, LINE_SIZE, "%s: %.160s", service_name(s), d.text);
-    return is_held;
-}
-
-static void set_request(struct core *core, struct service *s, const struct stop_request *request)
-{
-    core_change_service(core, s)->stop = *request;
-    stop_request_spread(core);
-    stale_service(core, (int32_t)(s - core_service(core, 0)));
-    stale_tied(core);
-}
-
-static const char *find_refusal(const struct service *s)
+const char *stop_request_find_refusal(const struct service *s)
 {
     if (s->is_observed)
         return "it is only observed (mode = \"observe\")";
     if (!stop_request_has_command(s) && s->vips == NONE)
         return "it has no address, and no agent or command that stops it";
     return NULL;
-}
-
-bool stop_request_is_possible(const struct service *s)
-{
-    return find_refusal(s) == NULL;
-}
-
-/* A repeated request tries failed stops again at once. */
-static void forget_failures(struct core *core, struct service *s)
-{
-    ledger_forget_failed_stop(s);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->has_more) {
-            core_change_member(core, core_member(core, i))->failed_stops = 0;
-            core_change_member(core, core_member(core, i))->instance.halt_again_ms = 0;
-        }
-}
-
-/* What a pause keeps running would lose what it requires, so the request would do harm. */
-static bool meets_pause(const struct core *core, int32_t service, char reason[LINE_SIZE])
-{
-    for (int32_t i = 0; i < core_service_count(core); i++)
-        if (stop_request_find(core, i) == service && is_left_alone(core, i, reason))
-            return true;
-    return false;
-}
-
-static void stop(struct core *core, int32_t service, const struct fact *f, struct effects *effects)
-{
-    struct service *s = core_service(core, service);
-    const struct stop_request before = core_service_more(core, s)->stop;
-    struct stop_request request = {.since_ms = before.since_ms != 0 ? before.since_ms
-                                               : core->at_ms > 0    ? core->at_ms
-                                                                    : 1};
-    const char *refusal = find_refusal(s);
-    char reason[LINE_SIZE];
-    uint32_t others = 0;
-    text_copy(request.author, sizeof(request.author), f->request.author);
-    text_copy(request.reason, sizeof(request.reason), f->request.reason);
-    set_request(core, s, &request);
-    if (refusal != NULL || meets_pause(core, service, reason)) {
-        set_request(core, s, &before);
-        journal_reply(effects, false, "%s cannot be stopped: %s", service_name(s),
-                      refusal != NULL ? refusal : reason);
-        return;
-    }
-    for (int32_t i = 0; i < core_service_count(core); i++) {
-        if (stop_request_find(core, i) != service)
-            continue;
-        others += i != service;
-        forget_failures(core, core_service(core, i));
-    }
-    journal_add(effects, SEVERITY_WARNING, EVENT_OPERATOR, service_name(s),
-                "stop requested by %s%s%s", request.author, request.reason[0] ? ": " : "",
-                request.reason);
-    journal_reply(effects, true, "%s %s%s",
-                  stop_request_has_command(s) ? "stopping" : "releasing the addresses of",
-                  service_name(s), others > 0 ? ", and the services that need it" : "");
-}
-
-static void start(struct core *core, int32_t service, const struct fact *f, struct effects *effects)
-{
-    struct service *s = core_service(core, service);
-    bool had_request = has_request(core, service);
-    char reason[LINE_SIZE];
-    if (had_request) {
-        set_request(core, s, &(struct stop_request){0});
-        journal_add(effects, SEVERITY_INFO, EVENT_OPERATOR, service_name(s),
-                    "start requested by %s%s%s", f->request.author,
-                    f->request.reason[0] ? ": " : "", f->request.reason);
-    }
-    int32_t other = stop_request_find(core, service);
-    if (other != NONE)
-        journal_reply(effects, had_request, "%s stays stopped with %s: run 'ephorctl start %s'",
-                      service_name(s), service_name(core_service(core, other)),
-                      service_name(core_service(core, other)));
-    else if (!had_request)
-        journal_reply(effects, true, "%s was not stopped on request", service_name(s));
-    else if (is_left_alone(core, service, reason))
-        journal_reply(effects, true, "%s starts when this has ended: %s", service_name(s), reason);
-    else
-        journal_reply(effects, true, "starting %s", service_name(s));
-}
-
-void stop_request_apply(struct core *core, const struct fact *f, struct effects *effects)
-{
-    int32_t service = core_find_service(core, f->request.service);
-    if (service == NONE)
-        journal_reply(effects, false, "there is no service '%s'", f->request.service);
-    else if (f->request.verb == VERB_STOP)
-        stop(core, service, f, effects);
-    else
-        start(core, service, f, effects);
 }

@@ -7,9 +7,7 @@
 #ifndef CORE_LEDGER_STOP_REQUEST_H
 #define CORE_LEDGER_STOP_REQUEST_H
 
-#include "orchestrator/core/core.h"
-
-void stop_request_apply(struct core *core, const struct fact *f, struct effects *effects);
+#include "orchestrator/core/rules/rule_trace.h"
 
 /* Without a command, a stop only releases the addresses. */
 static inline bool stop_request_has_command(const struct service *s)
@@ -17,14 +15,20 @@ static inline bool stop_request_has_command(const struct service *s)
     return service_has_stop(s) || s->is_clone;
 }
 
-/* Does Ephor have any means to stop it? */
-bool stop_request_is_possible(const struct service *s);
+/* Returns why Ephor has no means to stop it, or NULL. */
+const char *stop_request_find_refusal(const struct service *s);
 
-/* Derives is_stopped of all services from the requests and the ties. */
-void stop_request_spread(struct core *core);
+static inline bool stop_request_is_possible(const struct service *s)
+{
+    return stop_request_find_refusal(s) == NULL;
+}
 
 /* Returns the service whose request keeps this one stopped, which may be itself, or NONE. */
 int32_t stop_request_find(const struct core *core, int32_t service);
+
+/* Settles the decision of a stopped service by rule 55. */
+void stop_request_explain(const struct core *core, int32_t service, struct rule_trace *trace,
+                          struct decision *d);
 
 /* Is it stopped on request, or still starting after that? */
 static inline bool stop_request_excuses(const struct core *core, const struct service *s)

@@ -4,6 +4,16 @@
 
 #include "orchestrator/core/recovery/instances.h"
 
+/* Is none active that requires this one? One that may still run, since nobody knows, counts as
+ * gone: it must not hold the others up. */
+bool dependency_is_cleared(const struct core *core, int32_t service);
+
+/* How long those that require it may take to stop; 0: none is active. */
+int64_t dependency_clear_ms(const struct core *core, int32_t service);
+
+/* Its stop on the node that it leaves is not confirmed: is that node switched off? */
+bool fence_is_worth(const struct core *core, const struct service *service);
+
 bool move_can_isolate(const struct core *core, const struct service *s);
 
 /* Does it go on without the word of a node that cannot be reached? If not, there is time for the

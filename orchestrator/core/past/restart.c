@@ -7,6 +7,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/past/move_guards.h"
 #include "orchestrator/core/past/restart_order.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"

@@ -10,6 +10,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/holds.h"
 #include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/rules/address_check.h"
@@ -82,7 +83,7 @@ static bool is_halted(struct address *a)
 {
     return because(
         a,
-        restart_is_halting(a->core, a->member) &&
+        ledger_is_halting(a->core, a->member) &&
             reasons_has_heir(a->core, a->member, fit_best(a->core, a->vip->service, a->member)),
         _("stops its instance"));
 }
@@ -111,7 +112,7 @@ static bool has_failed(struct address *a)
 {
     const struct member *m = core_member(a->core, a->member);
     struct decision restart;
-    if (m->verdict != STATE_CRITICAL || restart_is_halting(a->core, a->member))
+    if (m->verdict != STATE_CRITICAL || ledger_is_halting(a->core, a->member))
         return false;
     plan_decide_restart(a->core, a->member, NULL, &restart);
     rule_wake(a->d, restart.wake_ms);
@@ -247,7 +248,7 @@ static bool has_holder(const struct vip *vip)
 static enum action withdraw(const struct core *core, int32_t service, struct rule_trace *trace,
                             struct decision *d, int32_t *vip)
 {
-    reasons_explain_stop(core, service, trace, d);
+    stop_request_explain(core, service, trace, d);
     for (*vip = core_service(core, service)->vips; *vip != NONE; *vip = core_vip(core, *vip)->next)
         if (has_holder(core_vip(core, *vip)) && order_find_active_user(core, service) == NONE)
             return ACTION_TAKE_ADDRESS;

@@ -11,7 +11,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
-#include "orchestrator/core/plan/reasons.h"
+#include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
@@ -76,7 +76,7 @@ static bool has_reason(const struct core *core, int32_t member, struct decision 
     const struct service *s = core_service(core, m->service);
     struct going going = order_find_going_on(core, m->service, m->node);
     if (s->is_stopped)
-        reasons_explain_stop(core, m->service, NULL, d);
+        stop_request_explain(core, m->service, NULL, d);
     else if (going.service != NONE)
         rule_decide(d, NULL, RULE_ORDERED, "it requires %s, which %s",
                     service_name(core_service(core, going.service)),
@@ -116,7 +116,7 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
     const struct member *m = core_member(core, member);
     int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
     struct decision held = *d;
-    if (restart_is_unstarted(core, member) || !has_reason(core, member, d) ||
+    if (ledger_is_unstarted(core, member) || !has_reason(core, member, d) ||
         ledger_has_role(core_service(core, m->service), member))
         return false;
     bool is_automatic =
@@ -200,7 +200,7 @@ static enum action launch(const struct core *core, int32_t member, bool is_autom
 static bool needs_first_start(const struct core *core, int32_t member)
 {
     const struct node *node = core_node_of(core, member);
-    return restart_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
+    return ledger_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
            node->verdict != STATE_CRITICAL &&
            !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }
@@ -209,7 +209,7 @@ bool plan_clone(const struct core *core, int32_t member, struct decision *d, enu
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    if (ledger_running(m) == COMMAND_CLEAR && restart_is_halt((enum rule)m->rule)) {
+    if (ledger_running(m) == COMMAND_CLEAR && ledger_is_halt((enum rule)m->rule)) {
         *action = halt(core, member, d);
         return true;
     }

@@ -66,12 +66,21 @@ static enum action set_goal(const struct wish *w, const char *why)
     return ACTION_SET_GOAL;
 }
 
+static bool is_head_leaving(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service), place = order_place_of_group(core, service);
+    return head != service && place != NONE && place != core_service(core, service)->active &&
+           !ledger_is_moving(core_service(core, head)) &&
+           plan_goal(core, head, NULL, &(struct decision){.wake_ms = NEVER_MS}) == ACTION_SET_GOAL;
+}
+
 static enum action follow_reasons(const struct core *core, int32_t service,
                                   struct rule_trace *trace, struct decision *d)
 {
     struct look l = {
         .core = core,
         .head = core_service(core, dependency_head(core, service)),
+        .is_head_leaving = is_head_leaving(core, service),
         .trace = trace,
         .d = d,
         .wish = {.core = core, .service = service, .target = NONE, .trace = trace, .d = d}};
@@ -132,7 +141,7 @@ enum action plan_goal(const struct core *core, int32_t service, struct rule_trac
     const struct service *s = core_service(core, service);
     if (s->active == NONE)
         return follow_reasons(core, service, trace, d);
-    if (ledger_is_busy(core_member(core, s->active)) && !restart_is_halting(core, s->active)) {
+    if (ledger_is_busy(core_member(core, s->active)) && !ledger_is_halting(core, s->active)) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, s->active)->name,
                     ledger_member_help(core_member(core, s->active)));
         return ACTION_NONE;

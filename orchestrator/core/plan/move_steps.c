@@ -10,6 +10,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/recovery/fence.h"
@@ -94,7 +95,7 @@ static bool follow_group(struct move *m)
 static bool check_target(struct move *m)
 {
     if (m->goal.member != NONE && m->s->is_stopped) {
-        reasons_explain_stop(m->core, m->service, NULL, m->d);
+        stop_request_explain(m->core, m->service, NULL, m->d);
         return abandon(m);
     }
     if (m->goal.member == NONE ||

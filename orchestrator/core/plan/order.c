@@ -46,7 +46,7 @@ static bool is_running(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     struct decision unused;
     return (!ledger_instance_of(core, member)->is_halted || ledger_is_busy(m)) &&
-           !restart_is_unstarted(core, member) && !node_is_unreachable(core_node(core, m->node)) &&
+           !ledger_is_unstarted(core, member) && !node_is_unreachable(core_node(core, m->node)) &&
            pause_of(core, m->service) == NULL &&
            !decide_is_held(core, m->node, m->service, NULL, &unused);
 }
@@ -70,7 +70,7 @@ static int32_t next_instance(const struct core *core, int32_t user, int32_t base
 static bool is_interrupted(const struct core *core, int32_t member)
 {
     enum command_kind kind = ledger_running(core_member(core, member));
-    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || restart_is_halting(core, member);
+    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || ledger_is_halting(core, member);
 }
 
 /* Does a spread service have enough members that work, without this one? */

@@ -6,7 +6,7 @@
  * Only the leader plans. Its steps are entries of the log, which each controller's ledger accepts
  * (ledger/steps.h). The planner is therefore no part of the state machine, and needs no versions.
  *
- * - reasons.c: why a service needs another goal. The first reason that applies wins.
+ * - reasons*.c: why a service needs another goal. The first reason that applies wins.
  * - holds.c: what keeps it from getting one, also if an operator asks.
  * - goals.c: applies those two tables.
  * - move_steps.c: the steps towards a goal.

@@ -4,20 +4,7 @@
 #ifndef CORE_PLAN_REASONS_H
 #define CORE_PLAN_REASONS_H
 
-#include "orchestrator/core/plan/holds.h"
-
-struct look { /* at one service, for the goal of itself or its head */
-    const struct core *core;
-    int32_t service;
-    const struct service *s;
-    const struct service *head;
-    bool is_own; /* The wish is that of this service. */
-    struct wish wish;
-    struct rule_trace *trace;
-    struct decision *d;
-    bool is_stop; /* The wish is for no member at all. */
-    char why[LINE_SIZE];
-};
+#include "orchestrator/core/plan/look.h"
 
 enum subject {
     OF_UNPLACED = 1 << 0,     /* the service, if it has no active member */
@@ -37,9 +24,17 @@ struct reason {
 /* One row applies to each service. */
 extern const struct reason plan_reasons[];
 
-/* These settle the decision: by rule 55, and if instances of a clone are still being started. */
-void reasons_explain_stop(const struct core *core, int32_t service, struct rule_trace *trace,
-                          struct decision *d);
+/* These are the rows in reasons_start.c and reasons_group.c. */
+bool reason_is_stopped(struct look *l);
+bool reason_awaits_order(struct look *l);
+bool reason_is_in_place(struct look *l);
+bool reason_has_no_place(struct look *l);
+bool reason_is_away_from_head(struct look *l);
+bool reason_is_stranded(struct look *l);
+bool reason_is_left_behind(struct look *l);
+bool reason_is_not_apart(struct look *l);
+
+/* Settles the decision if instances of a clone are still being started. */
 bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
                              struct decision *d);
 

@@ -43,19 +43,6 @@ int32_t dependency_next_follower(const struct core *core, int32_t head, int32_t 
     return NONE;
 }
 
-bool dependency_follows_failover(const struct core *core, const struct service *s)
-{
-    const struct member *from = core_member(core, s->from);
-    const struct service *head = core_service(core, dependency_head(core, from->service));
-    struct ledger_goal goal = ledger_goal(head);
-    if (core->rules < RULES_HEALTH || head == s || goal.urgency != MOVE_FAILURE ||
-        goal.origin == NONE)
-        return false;
-    return core_member(core, goal.origin)->node == from->node && goal.member != NONE &&
-           goal.member != goal.origin &&
-           (ledger_is_moving(head) || from->verdict == STATE_CRITICAL);
-}
-
 static bool has_tie(const struct core *core, int32_t service, enum dependency_kind kind,
                     int32_t other)
 {
@@ -105,36 +92,21 @@ int32_t dependency_next_user(const struct core *core, int32_t service, int32_t i
     return NONE;
 }
 
-static int32_t next_active_user(const struct core *core, int32_t service, int32_t i)
-{
-    while ((i = dependency_next_user(core, service, i)) != NONE) {
-        const struct service *user = core_service(core, i);
-        if (ledger_is_moving(user) || (user->active != NONE && !ledger_has_failed_stop(user)))
-            break;
-    }
-    return i;
-}
-
-bool dependency_is_cleared(const struct core *core, int32_t service)
-{
-    return next_active_user(core, service, NONE) == NONE;
-}
-
-int64_t dependency_clear_ms(const struct core *core, int32_t service)
-{
-    int64_t clear_ms = 0;
-    for (int32_t i = NONE; (i = next_active_user(core, service, i)) != NONE;) {
-        int64_t stop_ms =
-            service_settings(core_service(core, i))->stop_timeout_ms + (int64_t)CLEAR_SLACK_MS;
-        clear_ms = stop_ms > clear_ms ? stop_ms : clear_ms;
-    }
-    return clear_ms;
-}
-
 bool dependency_holds_actions(const struct core *core, int32_t service, struct tie tie)
 {
     const struct service *s = core_service(core, service);
     return (s->can_restart || s->run == RUN_ACTIVE || s->vips != NONE) &&
            (tie.kind == DEPENDENCY_INHIBITED_BY ||
             (tie.kind == DEPENDENCY_REQUIRES && minds(core, service, tie.other)));
+}
+
+int32_t dependency_find_stopped(const struct core *core, int32_t service)
+{
+    int32_t head = dependency_head(core, service);
+    if (head != service && core_service(core, head)->is_stopped)
+        return head;
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (core_service(core, i)->is_stopped)
+            return i;
+    return NONE;
 }

@@ -23,10 +23,6 @@ static inline int32_t dependency_next_of_group(const struct core *core, int32_t 
     return dependency_next_follower(core, head, i == head ? NONE : i);
 }
 
-/* Is this follower being stopped because its head fails over from the same node? Once the head has
- * arrived, that only holds for a follower that is down. */
-bool dependency_follows_failover(const struct core *core, const struct service *s);
-
 /* The first service with which this one has a tie of this kind, after `i`; begin with NONE. */
 int32_t dependency_next(const struct core *core, int32_t service, enum dependency_kind kind,
                         int32_t i);
@@ -68,14 +64,10 @@ static inline uint32_t dependency_count_needed_of(const struct service *s, uint3
     return minimum > 0 ? minimum : 1;
 }
 
-/* Is none active that requires this one? One that may still run, since nobody knows, counts as
- * gone: it must not hold the others up. */
-bool dependency_is_cleared(const struct core *core, int32_t service);
-
-/* How long those that require it may take to stop; 0: none is active. */
-int64_t dependency_clear_ms(const struct core *core, int32_t service);
-
 /* Rule 41: does a failure at the other end of this tie hold back actions on the service? */
 bool dependency_holds_actions(const struct core *core, int32_t service, struct tie tie);
+
+/* Returns a service that this one follows or requires, and that is stopped on request, or NONE. */
+int32_t dependency_find_stopped(const struct core *core, int32_t service);
 
 #endif

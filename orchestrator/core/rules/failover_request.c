@@ -129,6 +129,37 @@ static bool refuses_frozen(const struct core *core, const struct service *s,
     return false;
 }
 
+static bool refuses_any_move(const struct core *core, int32_t i, struct effects *effects)
+{
+    const struct service *s = core_service(core, i);
+    if (cutover_of(core, s)->stage != CUTOVER_NONE) {
+        journal_reply(effects, false, "%s is not moved until 'ephorctl adopt %s' has ended",
+                      service_name(s), service_name(s));
+        return true;
+    }
+    if (s->is_spread || s->is_observed) {
+        journal_reply(effects, false,
+                      s->is_spread
+                          ? "%s is active on all its members: 'ephorctl drain NODE' moves its "
+                            "addresses away from one"
+                          : "%s is only observed (mode = \"observe\"): Ephor does not act on it",
+                      service_name(s));
+        return true;
+    }
+    if (s->is_stopped) {
+        journal_reply(effects, false, "%s is stopped on request; 'ephorctl start' ends that",
+                      service_name(s));
+        return true;
+    }
+    if (ledger_is_moving(s) ||
+        (s->active != NONE && ledger_is_busy(core_member(core, s->active)))) {
+        journal_reply(effects, false, "a recovery of %s is in progress (%s); try again in a moment",
+                      service_name(s), core_service_phase(core, i));
+        return true;
+    }
+    return false;
+}
+
 void request_failover(struct core *core, const struct fact *f, struct effects *effects)
 {
     char reply[LINE_SIZE];
@@ -142,31 +173,8 @@ void request_failover(struct core *core, const struct fact *f, struct effects *e
         return;
     i = dependency_head(core, i); /* those that belong together move as one */
     struct service *s = core_service(core, i);
-    if (cutover_of(core, s)->stage != CUTOVER_NONE) {
-        journal_reply(effects, false, "%s is not moved until 'ephorctl adopt %s' has ended",
-                      service_name(s), service_name(s));
+    if (refuses_any_move(core, i, effects))
         return;
-    }
-    if (s->is_spread || s->is_observed) {
-        journal_reply(effects, false,
-                      s->is_spread
-                          ? "%s is active on all its members: 'ephorctl drain NODE' moves its "
-                            "addresses away from one"
-                          : "%s is only observed (mode = \"observe\"): Ephor does not act on it",
-                      service_name(s));
-        return;
-    }
-    if (s->is_stopped) {
-        journal_reply(effects, false, "%s is stopped on request; 'ephorctl start' ends that",
-                      service_name(s));
-        return;
-    }
-    if (ledger_is_moving(s) ||
-        (s->active != NONE && ledger_is_busy(core_member(core, s->active)))) {
-        journal_reply(effects, false, "a recovery of %s is in progress (%s); try again in a moment",
-                      service_name(s), core_service_phase(core, i));
-        return;
-    }
     int32_t accepted = f->request.accepts_loss
                            ? dependency_member_on(core, i, core_find_node(core, f->request.node))
                            : NONE;

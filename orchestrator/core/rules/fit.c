@@ -310,7 +310,7 @@ static bool awaits_start(const struct core *core, int32_t member)
             !dependency_is_up(core, i) && can_begin(core, member, false, NULL))
             return true;
     return core_service(core, service)->is_clone &&
-           (restart_is_halting(core, member) || restart_is_unstarted(core, member));
+           (ledger_is_halting(core, member) || ledger_is_unstarted(core, member));
 }
 
 static bool can_come_along(const struct core *core, int32_t head_member, char *reason)

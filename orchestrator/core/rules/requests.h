@@ -9,5 +9,6 @@ void request_failover(struct core *core, const struct fact *fact, struct effects
 
 /* An operator restarts a member: that on the node of the request, or the active one. */
 void restart_request(struct core *core, const struct fact *fact, struct effects *effects);
+void request_stop_or_start(struct core *core, const struct fact *f, struct effects *effects);
 
 #endif

@@ -1,6 +1,8 @@
 /* What only few services, members and checks have, and what controllers think of each check. */
 #include "orchestrator/core/core.h"
 
+#include "orchestrator/core/state/names.h"
+
 #include <string.h>
 
 static const struct service_more no_service_more = {.after_member = NONE, .better = NONE};
@@ -110,7 +112,8 @@ struct core *core_copy(void *block, const struct core *core)
     copy_range(copy, core, core->settings_offset,
                core->settings_offset + core->settings_end * sizeof(struct service_settings));
     copy_range(copy, core, core->id_offset, core->id_offset + core->ids_end);
-    copy_range(copy, core, core->mark_offset, core_size(&core->shape));
+    copy_range(copy, core, core->mark_offset,
+               core->name_offset + names_slots(&core->shape) * sizeof(uint32_t));
     for (int32_t i = 0; i < core_service_count(core); i++)
         if (core_service(core, i)->has_more)
             *more_of_service(copy, core_service(copy, i)) =

@@ -1,7 +1,6 @@
 #include "orchestrator/core/state/stale.h"
 
 #include "orchestrator/core/ledger/activity.h"
-#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/dependencies.h"
 
 enum mark {
@@ -171,6 +170,26 @@ static void link_ties(struct core *core)
     }
 }
 
+void stale_link_stops(struct core *core)
+{
+    bool has_grown = false;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        struct service *s = core_service(core, i);
+        s->is_stopped = core_service_more(core, s)->stop.since_ms != 0 && !s->is_observed;
+        has_grown |= s->is_stopped;
+    }
+    while (has_grown) {
+        has_grown = false;
+        for (int32_t i = 0; i < core_service_count(core); i++) {
+            struct service *s = core_service(core, i);
+            if (s->is_stopped || !s->is_tied || s->is_observed ||
+                dependency_find_stopped(core, i) == NONE)
+                continue;
+            s->is_stopped = has_grown = true;
+        }
+    }
+}
+
 static void link_parents(struct core *core)
 {
     for (int32_t i = 0; i < core_node_count(core); i++)
@@ -251,7 +270,7 @@ void stale_link(struct core *core)
     }
     link_checks(core, 0);
     link_ties(core);
-    stop_request_spread(core);
+    stale_link_stops(core);
     link_parents(core);
     find_busy_nodes(core);
     for (int32_t i = 0; i < core_service_count(core); i++)

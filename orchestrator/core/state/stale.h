@@ -8,6 +8,9 @@
 
 /* Make the lists of checks by target, of members by node, and of VIPs by service. */
 void stale_link(struct core *core);
+
+/* Derives is_stopped of all services from the requests and the ties. */
+void stale_link_stops(struct core *core);
 void stale_link_appended(struct core *core, const struct core_shape *before);
 
 void stale_service(struct core *core, int32_t service); /* NONE is fine */

@@ -113,8 +113,10 @@ static struct change look_at(struct archive *archive, const struct machine *mach
         c = look_at_vip(archive, core, object.vip = i);
     } else if (kind == ARCHIVE_SERVICE) {
         const struct service *s = core_service(core, object.service = i);
-        c = stop_request_excuses(core, s) ? (struct change){.state = STATE_CRITICAL}
-                                          : change_of(health_of_service(core, i), s->verdict);
+        if (stop_request_excuses(core, s))
+            c.state = STATE_CRITICAL;
+        else
+            c = change_of(health_of_service(core, i), s->verdict);
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {

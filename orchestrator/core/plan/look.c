@@ -1,0 +1,55 @@
+#include "orchestrator/core/plan/look.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/sites.h"
+
+bool look_want(struct look *l, int32_t target, const char *why)
+{
+    l->wish.target = target;
+    text_copy(l->why, sizeof(l->why), why);
+    return true;
+}
+
+int32_t look_head(const struct look *l)
+{
+    return dependency_head(l->core, l->service);
+}
+
+int32_t look_find_other(const struct look *l)
+{
+    return fit_best(l->core, look_head(l), l->head->active);
+}
+
+/* A restart changes no role, and a service without a restart command can only be started again. */
+static bool can_start_again(const struct look *l)
+{
+    bool has_start = (l->s->run == RUN_ACTIVE && !l->s->can_restart) || l->s->can_promote;
+    return l->is_own && l->wish.rule == RULE_MOVE && has_start &&
+           (look_active(l)->verdict == STATE_CRITICAL ||
+            replication_is_read_only(l->core, l->service)) &&
+           fit_is_again(l->core, l->s->active);
+}
+
+bool look_fail_over(struct look *l, const char *why)
+{
+    int32_t best = fit_best_allowed(l->core, look_head(l), l->wish.rule, l->d);
+    if (l->is_own && l->wish.rule == RULE_MOVE && promotion_can_stay(l->core, l->service))
+        return look_want(l, l->s->active, why);
+    if ((best == NONE || site_bars_move(l->core, best, l->wish.rule, l->d)) && can_start_again(l))
+        return look_want(l, l->s->active, why);
+    if (l->is_own && l->head != l->s)
+        rule_decide(l->d, l->trace, RULE_TOGETHER,
+                    "%s; it moves with %s, if that has another fit member", why,
+                    service_name(l->head));
+    else if (best != NONE)
+        rule_pass(l->trace, RULE_NO_CANDIDATE, "%s is fit", core_node_of(l->core, best)->name);
+    look_want(l, best, why);
+    if (!l->is_own)
+        text_format(l->why, sizeof(l->why), _("%s, which belongs with it, is down, because %s"),
+                    service_name(l->s), why);
+    return true;
+}

@@ -1,0 +1,99 @@
+/* The reasons of a service that has no active member, or is to have none. */
+#include "orchestrator/core/plan/reasons.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
+#include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
+                             struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->is_clone; i++) {
+        const struct member *m = core_member(core, i);
+        if (!ledger_is_busy(m) || m->rule != RULE_ORDERED)
+            continue;
+        rule_decide(d, trace, RULE_WAITING, "waiting for its start on %s",
+                    core_node(core, m->node)->name);
+        return true;
+    }
+    return false;
+}
+
+bool reason_is_stopped(struct look *l)
+{
+    struct decision reason = *l->d;
+    if (!l->s->is_stopped)
+        return false;
+    if (l->s->active == NONE) {
+        stop_request_explain(l->core, l->service, l->trace, l->d);
+        return true;
+    }
+    stop_request_explain(l->core, l->service, NULL, &reason);
+    l->is_stop = true;
+    return decide_is_held(l->core, look_active(l)->node, l->service, l->trace, l->d) ||
+           look_want(l, NONE, reason.text);
+}
+
+bool reason_awaits_order(struct look *l)
+{
+    int32_t place = l->head == l->s ? NONE : order_place_of_group(l->core, l->service);
+    struct missing missing = order_find_missing(
+        l->core, l->service, place == NONE ? NONE : core_member(l->core, place)->node, l->d);
+    int32_t earlier = order_find_earlier(l->core, l->service);
+    if (missing.service != NONE)
+        order_explain_missing(l->core, missing.service, RULE_ORDERED, l->trace, l->d);
+    else if (earlier != NONE)
+        rule_decide(l->d, l->trace, RULE_ORDERED, "%s is started first",
+                    service_name(core_service(l->core, earlier)));
+    return missing.service != NONE || earlier != NONE;
+}
+
+/* An instance of a clone that is being stopped will lose the role with which it was found. */
+bool reason_is_in_place(struct look *l)
+{
+    for (int32_t i = l->s->member_first;
+         i < l->s->member_first + l->s->member_count && l->s->active == NONE; i++) {
+        if (!l->s->can_promote || !ledger_is_busy(core_member(l->core, i)) ||
+            !ledger_is_halting(l->core, i) || probe_of(l->core, i)->instance != INSTANCE_FOUND)
+            continue;
+        rule_decide(l->d, l->trace, RULE_WAITING, "waiting for its stop on %s",
+                    core_node_of(l->core, i)->name);
+        return true;
+    }
+    return instances_decide(l->core, l->service, l->trace, l->d);
+}
+
+bool reason_has_no_place(struct look *l)
+{
+    int64_t end_ms = fit_waiting_end_ms(l->core, l->s);
+    int32_t best = fit_best_allowed(l->core, l->service, RULE_PLACE, l->d);
+    for (int32_t i = l->s->member_first;
+         i < l->s->member_first + l->s->member_count && l->core->at_ms < end_ms; i++) {
+        const struct member *m = core_member(l->core, i);
+        const struct node *node = core_node(l->core, m->node);
+        bool is_pending = !m->is_known || (verdict_needs_reach(l->core, l->s) &&
+                                           node_standing(node) == STANDING_SILENT);
+        if (!is_pending || (best != NONE && m->priority <= core_member(l->core, best)->priority))
+            continue;
+        rule_wake(l->d, end_ms);
+        rule_decide(l->d, l->trace, RULE_WAITING, "waiting for the first results from %s",
+                    node->name);
+        return true;
+    }
+    rule_pass(l->trace, RULE_WAITING, "all members have been checked");
+    int32_t last = ledger_was_moved_by(l->s, RULE_STOPPED) ? ledger_goal(l->s).origin : NONE;
+    if (last != NONE && core_is_fit(l->core, last, NULL) && fit_is_ready(l->core, last))
+        return look_want(l, last, _("it was stopped there"));
+    if ((best == NONE || (last != NONE && ledger_is_busy(core_member(l->core, last)))) &&
+        reasons_await_instances(l->core, l->service, l->trace, l->d))
+        return true;
+    return look_want(l, best, _("the best fit member"));
+}
