@@ -313,7 +313,7 @@ paths:
       tags: [act]
       summary: Move a service
       security: *needed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, stopped: {type: boolean, default: true, description: 'A person declares that the service was stopped on the node in its field unconfirmed_stop, so that Ephor skips the stop. Automation must send false'}, accept_loss: {type: boolean, description: 'Promote a member of a replicated service although it lacks more than max_lag'}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [service], properties: {service: {type: string}, node: {type: string, description: 'By default the best fit member'}, stopped: {type: boolean, default: true, description: 'A person declares that the service was stopped on the node in its field unconfirmed_stop, so that Ephor goes on if the stop fails again or cannot be sent. Automation must send false'}, accept_loss: {type: boolean, description: 'Promote a member of a replicated service although it lacks more than max_lag'}, reason: {type: string}}, additionalProperties: false}}}}
       responses: &done
         '200': {description: 'The request was recorded and is being carried out', content: {application/json: {schema: {$ref: '#/components/schemas/Accepted'}}}}
         '401': {description: 'The token is missing or wrong', content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
@@ -815,7 +815,7 @@ components:
         site: {type: string, description: 'In which it is, or was until its move began'}
         returns_to: {type: string, description: The drained site to which it returns}
         size: {type: object, description: 'Only of a service that is active on all of its discovered members, and has no VIPs', properties: {expected: {type: integer}, starting: {type: integer}, serving: {type: integer}, withdrawn: {type: integer}, lost: {type: integer, description: Including those that are no longer listed}}}
-        unconfirmed_stop: {type: [string, 'null'], description: 'The node on which Ephor cannot confirm a stop; a failover with stopped skips it'}
+        unconfirmed_stop: {type: [string, 'null'], description: 'The node on which Ephor cannot confirm a stop; a failover with stopped goes on without it'}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         acknowledged: {type: boolean, description: No notifications until the problem is over}
         downtime: {type: boolean}

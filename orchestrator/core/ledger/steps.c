@@ -41,7 +41,10 @@ static bool names_goal(const struct core *core, const struct plan_step *step)
     const struct service *s = core_service(core, step->service);
     bool needs_origin =
         step->decision.target == NONE || cause_has(step->decision.rule, MOVE_BLAMES_NODE);
-    return !s->is_spread && (!needs_origin || s->active != NONE) &&
+    /* An open restart could start the old instance again after its stop. */
+    bool is_restarting = s->run == RUN_ACTIVE && s->active != NONE &&
+                         ledger_running(core_member(core, s->active)) == COMMAND_RESTART;
+    return !s->is_spread && !is_restarting && (!needs_origin || s->active != NONE) &&
            (step->decision.target == NONE || names_member(core, step));
 }
 

@@ -6,6 +6,8 @@
  *   the instance is isolated, a person has declared it stopped, or the policy wants no fencing.
  * - ONE-PRIMARY and PROBE-FIRST: a start needs that end of the old instance, and no other member
  *   that may be active. A replicated service also needs positions from after its last stop.
+ *   A member is adopted only if a probe has found its instance.
+ * - ONE-RECOVERY: a service gets no new goal while it has one, or while it is being restarted.
  * - WAIT-OUT: a start or grant needs all addresses to be free or at the goal already.
  * - OBSERVE: no step touches a service that is observed, in a cut-over, or held for its data.
  * GRANT-FIRST holds because orders are derived from the committed state (recovery/orders.c). */
