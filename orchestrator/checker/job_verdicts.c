@@ -4,11 +4,11 @@
 #include "orchestrator/checker/job.h"
 #include "orchestrator/sys/now.h"
 
-/* A distributed check may have been taken over so recently that it has not run here yet. */
+/* A check may be so new, or taken over so recently, that it has not run here yet. */
 static bool is_unsuspecting(const struct job *job)
 {
     if (!job->is_known)
-        return job->duty != DUTY_NONE && !job->is_dormant && job->attempt == 0;
+        return !job->is_dormant && job->attempt == 0;
     return job->attempt == 0 && job->opinion == job->verdict;
 }
 
