@@ -808,6 +808,7 @@ components:
             with: {type: [string, 'null'], description: The other service whose request keeps this one stopped}
         found_on: {type: string, description: 'Where an observed service really is, if Ephor would have moved it'}
         together: {type: string, description: The service whose node it follows}
+        group: {enum: [moving, complete, incomplete], description: 'Whether the services that are together with it are all active on one node; missing if there are none'}
         active: {type: [string, 'null'], description: 'The nodes on which it is active: "n1, n3"'}
         rule: {type: integer, description: 'The number of the rule that decides; see ephord(8)'}
         rule_name: {type: string}

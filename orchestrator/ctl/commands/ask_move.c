@@ -85,7 +85,38 @@ static bool may_move_back(const json_t *service)
     return false;
 }
 
-/* Stay until the service is steady again. */
+/* Returns what the move still waits for, or NULL if it has ended. */
+static const char *find_stage(const json_t *service)
+{
+    const char *phase = json_text(service, "phase");
+    if (service == NULL || strcmp(phase, "stopped") == 0)
+        return NULL;
+    bool is_over = strcmp(phase, "steady") == 0 || strcmp(phase, "placing") == 0;
+    if (is_over && strcmp(json_text(service, "group"), "moving") == 0)
+        return "moving the rest of its group";
+    if (is_over && strcmp(json_text(service, "group"), "incomplete") == 0)
+        return NULL;
+    return strcmp(phase, "steady") != 0 || may_move_back(service) ? phase : NULL;
+}
+
+/* By rule 47, the chosen member may be the active one. */
+static int report_end(const struct ctl *ctl, const struct move *move, const json_t *service,
+                      int64_t duration_ms)
+{
+    const char *active = json_text(service, "active");
+    bool is_there = move->to != NULL ? strcmp(active, move->to) == 0
+                                     : active[0] != '\0' && strcmp(active, move->before) != 0;
+    bool is_whole = strcmp(json_text(service, "group"), "incomplete") != 0;
+    if (!ctl->is_json)
+        printf("%s is active on %s%s, after %.1f s\n", move->service,
+               active[0] != '\0' ? active : "no node",
+               is_whole || active[0] == '\0' ? "" : " without the rest of its group",
+               (double)duration_ms / 1000);
+    if (!(is_there && is_whole) && !ctl->is_json)
+        puts("The move has failed; 'ephorctl journal' shows why.");
+    return is_there && is_whole ? CTL_OK : CTL_FAILED;
+}
+
 static int wait_for_end(const struct ctl *ctl, const struct move *move)
 {
     int64_t start_ms = now_mono_ms();
@@ -97,24 +128,16 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
             return code;
         const json_t *service =
             json_find(json_object_get(status, "services"), "name", move->service);
-        const char *phase = json_text(service, "phase"), *active = json_text(service, "active");
-        bool is_over = service == NULL || strcmp(phase, "stopped") == 0 ||
-                       (strcmp(phase, "steady") == 0 && !may_move_back(service));
-        bool is_chosen = move->to != NULL && strcmp(active, move->to) == 0; /* See rule 47. */
-        bool has_moved =
-            is_over && active[0] != '\0' && (strcmp(active, move->before) != 0 || is_chosen);
-        if (!ctl->is_json && !is_over && strcmp(phase, last) != 0)
-            printf("%s\n", phase);
-        text_copy(last, sizeof(last), phase);
-        if (is_over && !ctl->is_json)
-            printf("%s is active on %s, after %.1f s\n", move->service,
-                   active[0] != '\0' ? active : "no node",
-                   (double)(now_mono_ms() - start_ms) / 1000);
-        if (is_over && !has_moved && !ctl->is_json)
-            puts("The move has failed; 'ephorctl journal' shows why.");
+        const char *stage = find_stage(service);
+        if (stage == NULL) {
+            code = report_end(ctl, move, service, now_mono_ms() - start_ms);
+            json_decref(status);
+            return code;
+        }
+        if (!ctl->is_json && strcmp(stage, last) != 0)
+            printf("%s\n", stage);
+        text_copy(last, sizeof(last), stage);
         json_decref(status);
-        if (is_over)
-            return has_moved ? CTL_OK : CTL_FAILED;
         fflush(stdout);
         usleep(LOOK_US);
     }

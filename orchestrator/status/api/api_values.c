@@ -2,6 +2,7 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/core/addresses/cutover.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/status/list_fields.h"
 #include "orchestrator/status/view/stops.h"
@@ -27,6 +28,20 @@ void api_write_diagnosis(struct jsonw *w, const struct diagnosis *diagnosis)
     jsonw_object_end(w);
 }
 
+static const char *judge_group(const struct core *core, int32_t head)
+{
+    int32_t place = core_service(core, head)->active;
+    bool is_complete = place != NONE;
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i)) {
+        const struct service *s = core_service(core, i);
+        if (ledger_is_moving(s))
+            return "moving";
+        is_complete = is_complete &&
+                      (s->is_stopped || dependency_is_on(core, i, core_member(core, place)->node));
+    }
+    return is_complete ? "complete" : "incomplete";
+}
+
 void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
@@ -41,6 +56,8 @@ void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
         jsonw_text(w, "found_on", view_node_name(view, node));
     if (head != service)
         jsonw_text(w, "together", service_name(core_service(view->core, head)));
+    if (core_service(view->core, head)->has_followers)
+        jsonw_text(w, "group", judge_group(view->core, head));
 }
 
 void api_write_stop(struct jsonw *w, const struct view *view, int32_t service)
