@@ -88,6 +88,45 @@ TEST(a_failed_start_gives_up_the_node_for_the_whole_group)
     expect_all_on(0);
 }
 
+TEST(a_group_does_not_return_to_a_node_where_it_has_just_failed)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "start web n2, ";
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    stack_carry_out();
+    failing = "start web n1, ";
+    service(WEB)->can_restart = false;
+    bench_wait(&b, AVOID_ALONE_MS);
+    core_change_member(b.core, core_member(b.core, WEB_N1))->avoid_until_ms = b.at_ms + AVOID_MS;
+    ledger_forget_place(service(WEB));
+    bench_say(&b, 1, WEB_N1, STATE_CRITICAL);
+    ck_assert_ptr_null(strstr(stack_carry_out(), "stop files"));
+    bench_wait(&b, AVOID_MS - AVOID_ALONE_MS);
+    ck_assert_ptr_nonnull(strstr(stack_carry_out(), "start web n2"));
+}
+
+TEST(a_follower_joins_a_head_that_cannot_leave_a_drained_node)
+{
+    stack_open((struct stack){.is_group = true});
+    bench_reach(&b, "n2", false);
+    bench_ask(&b, VERB_STOP, "web", "");
+    expect("stop web n1, ");
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    bench_ask(&b, VERB_START, "web", "");
+    expect("start web n1, ");
+}
+
+TEST(a_failed_stop_is_not_sent_again_while_its_step_is_awaited)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "stop web n1, ";
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    b.effects.is_logged = true;
+    char done[LINE_SIZE] = "";
+    ck_assert(stack_end_order(done));
+    ck_assert(!stack_end_order(done));
+}
+
 TEST(a_restart_whose_dependant_does_not_stop_is_not_made_and_costs_no_budget)
 {
     stack_open((struct stack){.is_group = true});
@@ -95,6 +134,16 @@ TEST(a_restart_whose_dependant_does_not_stop_is_not_made_and_costs_no_budget)
     bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
     ck_assert_ptr_null(strstr(stack_carry_out(), "files"));
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, FILES_N1))->restarts.count, 0);
+}
+
+TEST(a_paused_group_follows_a_request_in_order)
+{
+    stack_open((struct stack){.is_group = true});
+    bench_ask(&b, VERB_PAUSE_OBJECT, "files", "");
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    expect(STOPS "stop files n1, " STARTS_ON("n2"));
+    bench_ask(&b, VERB_RESTART, "files", "");
+    expect("stop web n2, stop app n2, restart files n2, start app n2, start web n2, ");
 }
 
 TEST(a_paused_dependant_holds_nothing_up)

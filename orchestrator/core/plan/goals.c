@@ -119,7 +119,8 @@ static enum action make_way(const struct core *core, int32_t service, struct goi
         wish.target = place;
         wish.rule = RULE_TOGETHER;
     }
-    if (pause_of(core, service) != NULL)
+    if (going.is_gone ? pause_of(core, service) != NULL
+                      : order_is_paused_for(core, service, going.service))
         wish.holds |= HOLD_PAUSE;
     text_format(why, sizeof(why),
                 going.is_gone ? _("stopped: it requires %s, which %s")

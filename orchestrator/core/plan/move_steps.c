@@ -277,11 +277,12 @@ static bool await_base(struct move *m)
     int32_t node = core_member(m->core, m->goal.member)->node;
     const struct service *head = core_service(m->core, dependency_head(m->core, m->service));
     struct missing missing = order_find_missing(m->core, m->service, node, m->d);
+    bool awaits_head = m->follows && ledger_is_moving(head);
     if (missing.service != NONE && service_has_start(m->s)) {
         order_explain_missing(m->core, missing.service, RULE_ORDERED, NULL, m->d);
-        return missing.is_coming ? wait_for_others(m) : abandon(m);
+        return missing.is_coming || awaits_head ? wait_for_others(m) : abandon(m);
     }
-    if (m->follows && ledger_is_moving(head) && service_has_start(m->s)) {
+    if (awaits_head && service_has_start(m->s)) {
         rule_decide(m->d, NULL, RULE_TOGETHER, "it follows %s, which %s", service_name(head),
                     _("is being moved"));
         return wait_for_others(m);

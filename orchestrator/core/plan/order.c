@@ -24,6 +24,12 @@ int32_t order_place_of_group(const struct core *core, int32_t service)
     return head == NONE ? NONE : dependency_member_on(core, service, core_member(core, head)->node);
 }
 
+bool order_is_paused_for(const struct core *core, int32_t user, int32_t base)
+{
+    return pause_of(core, user) != NULL &&
+           dependency_head(core, user) != dependency_head(core, base);
+}
+
 /* ---------------------------------------------------------------- clones */
 
 static bool is_local(const struct core *core, int32_t user, int32_t base)
@@ -194,8 +200,10 @@ static bool can_follow(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     int32_t place = order_place_of_group(core, service);
+    bool is_asked =
+        ledger_was_moved_by(core_service(core, dependency_head(core, service)), RULE_OPERATOR);
     return place != NONE && place != s->active && !ledger_has_failed_stop(s) &&
-           pause_of(core, service) == NULL && core_is_fit(core, place, NULL);
+           (is_asked || pause_of(core, service) == NULL) && core_is_fit(core, place, NULL);
 }
 
 static bool has_lost_role(const struct core *core, int32_t member)
@@ -343,21 +351,21 @@ int32_t order_find_earlier(const struct core *core, int32_t service)
 
 /* ---------------------------------------------------------------- dependants */
 
-static bool is_left_alone(const struct core *core, int32_t service)
+static bool is_left_alone(const struct core *core, int32_t service, int32_t base)
 {
     const struct service *s = core_service(core, service);
     struct decision unused = {.wake_ms = NEVER_MS};
     if (!service_has_stop(s) || data_hold_applies(core, service))
         return true;
     return !ledger_is_moving(s) && s->active != NONE &&
-           (pause_of(core, service) != NULL || instances_is_pinned(core, s) ||
+           (order_is_paused_for(core, service, base) || instances_is_pinned(core, s) ||
             decide_is_held(core, core_member(core, s->active)->node, service, NULL, &unused));
 }
 
-static bool may_be_active(const struct core *core, int32_t service)
+static bool may_be_active(const struct core *core, int32_t service, int32_t base)
 {
     const struct service *s = core_service(core, service);
-    if (is_left_alone(core, service))
+    if (is_left_alone(core, service, base))
         return false;
     return (s->active != NONE && ledger_progress(s) != GOAL_BETWEEN) ||
            unconfirmed_stop_comes_first(core, s);
@@ -366,7 +374,7 @@ static bool may_be_active(const struct core *core, int32_t service)
 /* A promoted clone needs only the instance on its own node, whichever member is the active one. */
 static bool needs_whole(const struct core *core, int32_t user, int32_t base)
 {
-    return may_be_active(core, user) &&
+    return may_be_active(core, user, base) &&
            (core_service(core, user)->active == NONE ||
             find_local(core, user, base,
                        core_member(core, core_service(core, user)->active)->node) == NONE);
@@ -463,8 +471,8 @@ static int32_t find_detached(const struct core *core, int32_t service)
     return NONE;
 }
 
-static bool is_stuck(const struct core *core, int32_t service, struct stop_terms terms,
-                     struct rule_trace *trace, struct decision *d)
+static bool is_stuck(const struct core *core, int32_t service, int32_t base,
+                     struct stop_terms terms, struct rule_trace *trace, struct decision *d)
 {
     const struct service *s = core_service(core, service);
     struct decision unused = {.wake_ms = NEVER_MS};
@@ -473,7 +481,7 @@ static bool is_stuck(const struct core *core, int32_t service, struct stop_terms
         terms.may_fence_any || terms.outage_ms != 0 ? NONE : find_detached(core, service);
     if (detached != NONE)
         return explain_unreachable(s, core_node_of(core, detached), trace, d);
-    if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service) ||
+    if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service, base) ||
         s->fencing == FENCING_NONE || ledger_instance_of(core, s->active)->is_declared)
         return false;
     const struct member *m = core_member(core, s->active);
@@ -520,7 +528,7 @@ bool order_is_blocked(const struct core *core, int32_t service, struct stop_term
          terms.with_group && (i = dependency_next_follower(core, service, i)) != NONE;)
         tie_walk_add(&walk, i);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
-        if (is_stuck(core, i, terms, trace, d) ||
+        if (is_stuck(core, i, service, terms, trace, d) ||
             (is_clone_above(core, i, service) &&
              has_stuck_instance(core, i, service, NONE, trace, d)))
             return true;

@@ -7,8 +7,8 @@
  * always start. If a dependant cannot be stopped, the service beneath it gives up its goal, nothing
  * is going any more, and the same rules start the others again.
  *
- * A dependant that an operator has paused or frozen is in that person's hands, and holds nothing
- * up. */
+ * A dependant in another group that an operator has paused, or a frozen one, is in that person's
+ * hands, and holds nothing up. */
 #ifndef CORE_PLAN_ORDER_H
 #define CORE_PLAN_ORDER_H
 
@@ -16,6 +16,9 @@
 
 /* Returns the member on whose node the group of this service is or will be, or NONE. */
 int32_t order_place_of_group(const struct core *core, int32_t service);
+
+/* A pause covers a whole group, and so does the request that moves or restarts a part of it. */
+bool order_is_paused_for(const struct core *core, int32_t user, int32_t base);
 
 /* ---- clones
  *

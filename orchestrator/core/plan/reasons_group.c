@@ -9,6 +9,11 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
+static bool is_avoided(const struct core *core, int32_t member)
+{
+    return core_member_more(core, core_member(core, member))->avoid_until_ms > core->at_ms;
+}
+
 /* A further try would look like a recovery, and begin the wait of rule 35 again. */
 static bool has_given_up(const struct look *l, int32_t place)
 {
@@ -17,8 +22,15 @@ static bool has_given_up(const struct look *l, int32_t place)
            until_ms + service_settings(l->head)->site_wait_ms > l->core->at_ms;
 }
 
-/* What an operator has done with the head also goes for the follower. A head that has returned to a
- * node in maintenance takes its followers along. */
+/* A head that has returned to a node in maintenance, or cannot leave it, keeps its followers. */
+static bool may_join(const struct look *l, int32_t place, char reason[TEXT_SIZE])
+{
+    return core_is_fit(l->core, place, reason) ||
+           (core_node_of(l->core, place)->in_maintenance && fit_can_return(l->core, place) &&
+            (l->s->active == NONE || ledger_was_moved_by(l->head, RULE_TOGETHER)));
+}
+
+/* What an operator has done with the head also goes for the follower. */
 bool reason_is_away_from_head(struct look *l)
 {
     int32_t place = order_place_of_group(l->core, l->service);
@@ -36,9 +48,7 @@ bool reason_is_away_from_head(struct look *l)
     }
     text_copy(reason, sizeof(reason),
               place == NONE ? _("it has no member there") : _("it could not be started again"));
-    if (place == NONE || has_given_up(l, place) ||
-        (!core_is_fit(l->core, place, reason) &&
-         !(ledger_was_moved_by(l->head, RULE_TOGETHER) && fit_can_return(l->core, place)))) {
+    if (place == NONE || has_given_up(l, place) || !may_join(l, place, reason)) {
         rule_decide(l->d, l->trace, RULE_NO_CANDIDATE,
                     "%s is on %s, where this service is not fit, because %s", service_name(l->head),
                     core_node_of(l->core, l->head->active)->name, reason);
@@ -62,7 +72,7 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (place == NONE)
         return _("it has no member there");
     const struct member *m = core_member(l->core, place);
-    if (core_member_more(l->core, m)->avoid_until_ms > l->core->at_ms || has_given_up(l, place))
+    if (is_avoided(l->core, place) || has_given_up(l, place))
         return _("it could not be started again");
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
         !decide_can_restart(l->core, place))
@@ -70,12 +80,13 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     return fit_has_room(l->core, place, text) ? NULL : text;
 }
 
-/* One that serves elsewhere meanwhile makes that a planned move. */
+/* One that serves elsewhere meanwhile makes that a planned move. A node on which the group has just
+ * failed, too, is not worth stopping the services that work. */
 bool reason_is_stranded(struct look *l)
 {
     char text[TEXT_SIZE];
     const char *misfit = find_misfit(l, text);
-    if (misfit == NULL || look_find_other(l) == NONE ||
+    if (misfit == NULL || look_find_other(l) == NONE || is_avoided(l->core, look_find_other(l)) ||
         order_find_missing(l->core, l->service, NONE, l->d).service != NONE)
         return false;
     if (l->s->active != NONE)
