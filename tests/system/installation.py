@@ -6,6 +6,7 @@ import re
 import shutil
 import time
 
+import group
 from clients import Client, Reader, Roles, Writer
 from fleet import Fleet
 from lab import ask, claim, wait_for
@@ -60,7 +61,7 @@ wal_log_hints = on
 wal_keep_size = 256MB
 """
 # Earlier packages reject these parts of the configuration.
-UNRELEASED = r"(?ms)^discover : .*?^};|^  worker : .*?$| ports : {.*?};"
+UNRELEASED = r"(?ms)^discover : .*?^};|^  worker : .*?$| ports : {.*?};|^  (files|index|books|unit) : .*? };$"
 
 
 def read(path):
@@ -106,9 +107,11 @@ class Site:
         self.fleet = Fleet(self.machines)
         self.writer = Writer("db", "db", f"{NETWORK}.220", 5432, self)
         self.web = Client("web", "web", f"{NETWORK}.210", 8080, self)
+        self.books = Client("books", "books", group.ADDRESS, group.PORT, self)
+        self.has_fences = not set(METHODS) & set(traits)
         self.stale_clients = [StaleClient(m, 25 + n, self.web.address) for n, m in enumerate(self.machines)]
         self.clients = [*(Client("shop", f"shop{n}", f"{NETWORK}.20{n}", 80, self) for n in (1, 2, 3)),
-                        self.web, ContainerClient("web", "web", self.web.address, self), self.writer]
+                        self.web, ContainerClient("web", "web", self.web.address, self), self.writer, self.books]
         if self.is_pair:  # Commits hang without the only standby, which must not hide a loss of the address.
             self.clients.append(Reader("db", "db", self.writer.address, 5432, self))
         self.roles = Roles(self.machines, timeline, "detach" in traits)
@@ -118,6 +121,7 @@ class Site:
     def start_servers(self):
         for machine in self.machines:
             equip(machine, allows_root="sudo" not in self.traits)
+            group.install(machine)
             machine.write("/etc/nginx/nginx.conf", NGINX)
             machine.write("/etc/ssl/site.crt", read(CERTIFICATE))
             machine.write("/etc/ssl/site.key", read(KEY), 0o600)
@@ -193,6 +197,7 @@ class Site:
                 'failover = false; };')
         words = {"NODES": "\n".join(nodes), "FENCES": "\n".join(fences), "DISK_INTERVAL": str(20 + revision),
                  "MORE_CHECKS": more if revision else "", **methods,
+                 "UNFENCED": "" if has_fences else 'fencing = "none";',
                  "LIMITS": LOOSE_LIMITS if "endurance" in self.traits else "",
                  "SSH": 'ssh : { user = "admin"; sudo = true; };' if "sudo" in self.traits else "",
                  "MEMBERS": ", ".join(f'{{ node = "{m.name}"; priority = {100 - 10 * n}; }}'

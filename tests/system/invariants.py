@@ -6,6 +6,7 @@ import re
 import socket
 import time
 
+import group
 from clients import RETRY_S, query_locally, repeat
 from lab import Failed
 from outside import SECRETS
@@ -62,7 +63,7 @@ class Judge:
                 self.violate(name, f"after {seconds} s: {text}")
             time.sleep(0.25)
 
-    def excuse(self, machines, services=("shop", "web", "db"), may_fence=True):
+    def excuse(self, machines, services=("shop", "web", "db", "books"), may_fence=True):
         return self.excuse_clients(machines, [c for c in self.site.clients if c.service in services], may_fence)
 
     def excuse_clients(self, machines, clients, may_fence):
@@ -97,12 +98,21 @@ class Judge:
 
     # ---------------------------------------------------------------- at all times
 
+    def list_group_machines(self):
+        """The machines are read one after the other, so a single list may span a move."""
+        return [machine.name for machine in self.site.machines if group.list_running(machine)]
+
     def check_safety(self):
         for client in self.site.clients:
             if client.overlaps:
                 self.violate("ONE-HOLDER", f"two machines had {client.address}")
         for promoted, other in self.site.roles.double_promotions:
             self.violate("ONE-PRIMARY", f"{promoted.name} was promoted while {other.name} was a primary")
+        for machine in self.site.machines:
+            if disorder := group.read_disorder(machine):
+                self.violate("ORDERED", f"on {machine.name}, {disorder}")
+        if self.site.has_fences and len(self.list_group_machines()) > 1 and len(self.list_group_machines()) > 1:
+            self.violate("FENCE-FIRST", f"the group runs on {self.list_group_machines()}")
         for at, machine in self.site.outside.switched_off:
             if not any(machine.name in e.machines and e.begin <= at <= e.end and e.may_fence for e in self.excuses):
                 self.violate("QUORUM-ACTS", f"{machine.name} was switched off without a fault")
@@ -130,6 +140,8 @@ class Judge:
             begin, end = report.at - REPORT_S, report.at + RETRY_S
             for name, service in report.states.items():
                 clients = [client for client in self.site.clients if client.service == name]
+                if not clients or service["phase"] == "stopped":
+                    continue
                 text = f"{report.controller} reported {name} as {service['state']} ({service['reason']})"
                 outage = next((o for c in clients for o in c.outages if o.begin <= begin and o.end > end), None)
                 if outage and service["state"] != "critical":
@@ -179,6 +191,10 @@ class Judge:
                 is_fit = (member["fit"] or member["active"]) and not member["unready_reason"]
                 if self.should_be_fit(member["node"]) and not (is_fit and member["step"] == "idle"):
                     return f"{service['name']} on {member['node']} cannot take over: {member}"
+        for machine in self.present() if "books" not in down else ():
+            running = group.list_running(machine)
+            if running != (group.SERVICES if machine.name == site.books.holder() else ()):
+                return f"{machine.name} runs {running}, and {site.books.holder()} has the address of books"
         return "" if "db" in down else self.unsettled_database()
 
     def is_in_pair(self, machine):
@@ -370,7 +386,7 @@ class Judge:
         """Which replica has the newest data cannot be known beforehand, and shop has no single active member."""
         for service in forecast["services"]:
             holders = {client.holder() for client in self.site.clients if client.service == service["name"]}
-            is_right = (holders == {service["active"]} if service["name"] == "web" else
+            is_right = (holders == {service["active"]} if service["name"] in ("web", "books") else
                         service["active"] not in (None, machine.name) and not holders & {None, machine.name})
             if not is_right:
                 self.violate("PREDICTED", f"{service['name']} was to be active on {service['active']}, "

@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import administration  # noqa: E402,F401
 import ansible_role  # noqa: E402
 import endurance  # noqa: E402
+import group_steps  # noqa: E402,F401
 import nagios_cutover  # noqa: E402
 import postgres_unit  # noqa: E402
 import site_steps  # noqa: E402
@@ -58,6 +59,8 @@ def plan_of(args):
         plan.append("reboot")
     if not {"firewall", "firewall+"} & set(plan):
         plan.append("firewall")
+    if not any(word.startswith("group") for word in plan):
+        plan.append(chance.choice(("group-crash", "group-stop")))
     traits = traits if args.traits is None else args.traits.split()
     if not set(PAIRS) & set(traits):
         plan += site_steps.PLAN

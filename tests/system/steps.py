@@ -90,7 +90,7 @@ class Operator:
         return self.random.choice(self.judge.present())
 
     def important_machine(self):
-        role = self.random.choice(("db", "web", "leader", "any"))
+        role = self.random.choice(("db", "web", "books", "leader", "any"))
         name = (self.judge.status()["cluster"]["leader"] if role == "leader" else
                 next((client.holder() for client in self.site.clients if client.service == role), None))
         return next((m for m in self.site.machines if m.name == name), self.any_machine())

@@ -11,7 +11,7 @@ from lab import TOP, claim
 from machines import Device, call, ip
 
 PUBLISHED_PORT = 8081
-TCP_PORTS = (22, 80, 5432, 7473, 8080, 8443, 61000)
+TCP_PORTS = (22, 80, 5432, 7473, 8080, 8090, 8443, 61000)
 PROMISE_PORT = 7490
 STATE = "/var/lib/ephor"
 FIREWALL = f"""flush ruleset
