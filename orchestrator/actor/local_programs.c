@@ -34,10 +34,20 @@ struct program {
     char trouble[TEXT_SIZE];
 };
 
+static bool is_hook(const struct pending_order *pending)
+{
+    return pending->kind == EPHOR__ORDER_KIND__BEFORE || pending->kind == EPHOR__ORDER_KIND__AFTER;
+}
+
+/* Such an order only asks each device for its "status". */
+static bool is_question(const struct pending_order *pending)
+{
+    return pending->kind == EPHOR__ORDER_KIND__POWER;
+}
+
 static bool is_program(const struct pending_order *pending)
 {
-    return pending->kind == EPHOR__ORDER_KIND__FENCE ||
-           pending->kind == EPHOR__ORDER_KIND__BEFORE || pending->kind == EPHOR__ORDER_KIND__AFTER;
+    return pending->kind == EPHOR__ORDER_KIND__FENCE || is_question(pending) || is_hook(pending);
 }
 
 static void end_program(struct program *program, Ephor__Result result, const char *text)
@@ -99,8 +109,10 @@ static void device_did_it(struct program *program)
         next_device(program, "this agent cannot switch nodes off");
         return;
     }
-    text_format(text, sizeof(text), "%s switched it off%s", device_of(program)->name,
-                device_of(program)->reboots ? " and on again" : "");
+    text_format(text, sizeof(text), "%s %s", device_of(program)->name,
+                is_question(program->pending) ? "reports that it is off already"
+                : device_of(program)->reboots ? "switched it off and on again"
+                                              : "switched it off");
     end_program(program, EPHOR__RESULT__RESULT_DONE, text);
 }
 
@@ -122,12 +134,13 @@ static void on_switched(struct program *program, const struct exec_result *resul
 
 static void on_status(struct program *program, const struct exec_result *result, const char *text)
 {
-    if (result->end != EXEC_EXITED) {
-        next_device(program, text);
-    } else if (result->code == STATUS_IS_OFF) {
+    bool has_exited = result->end == EXEC_EXITED;
+    if (has_exited && result->code == STATUS_IS_OFF) {
         device_did_it(program);
-    } else if (result->code == 0) {
+    } else if (has_exited && result->code == 0) {
         next_device(program, "it reports that the node is still on");
+    } else if (!has_exited || is_question(program->pending)) {
+        next_device(program, text);
     } else {
         text_copy(program->failure, sizeof(program->failure), text);
         go_on(program, FENCE_METADATA);
@@ -162,6 +175,8 @@ static void report_device(struct program *program)
     int64_t now_ms = now_mono_ms();
     if (program->step == FENCE_SWITCH)
         program->until_ms = now_ms + device->timeout_ms;
+    if (is_question(program->pending))
+        program->step = FENCE_STATUS;
     int64_t left_ms = program->until_ms - now_ms;
     int64_t least_ms = program->step == FENCE_METADATA ? METADATA_MIN_MS : STATUS_MIN_MS;
     struct device_order order = {.device = device,
@@ -237,7 +252,7 @@ static void begin(struct pending_order *pending)
     PRE(program != NULL);
     program->pending = pending;
     pending->program = program;
-    if (pending->kind != EPHOR__ORDER_KIND__FENCE)
+    if (is_hook(pending))
         start_hook(program);
     else if (node != NULL && node->claimed[0] != '\0') /* others need it */
         end_program(program, EPHOR__RESULT__RESULT_REFUSED, node->claimed);

@@ -66,9 +66,9 @@ static Ephor__Outcome make_outcome(struct pending_order *pending, Ephor__Result 
     bool is_vip = pending->vip[0] != '\0';
     outcome.kind = pending->kind;
     outcome.order = pending->id;
-    outcome.object = is_vip                                      ? pending->vip
-                     : pending->kind == EPHOR__ORDER_KIND__FENCE ? pending->node
-                                                                 : pending->service;
+    bool is_device =
+        pending->kind == EPHOR__ORDER_KIND__FENCE || pending->kind == EPHOR__ORDER_KIND__POWER;
+    outcome.object = is_vip ? pending->vip : is_device ? pending->node : pending->service;
     outcome.node = pending->node;
     outcome.result = result;
     return outcome;

@@ -187,6 +187,9 @@ struct node_listing {  /* of a discovered node: rules/membership.h */
     bool is_outdated; /* Its source fails. */
 };
 
+/* What the devices say of a node whose power-off the budget holds back. */
+enum power { POWER_UNASKED, POWER_ASKED, POWER_ON, POWER_OFF, POWER_COUNT };
+
 struct node {
     STRUCT_GROUP(policy, {
         char name[NAME_SIZE];
@@ -227,7 +230,8 @@ struct node {
         uint8_t boot_proof;     /* enum boot_proof, while data is held */
         uint8_t fence;          /* enum fence */
         uint8_t fence_rule;     /* enum rule: why fencing has not begun, as the journal says */
-        uint64_t fence_order;   /* of the running attempt */
+        uint8_t power;          /* enum power */
+        uint64_t fence_order;   /* of the running attempt, or of POWER_ASKED */
         uint64_t boot;          /* a digest of its last known boot_id; 0: unknown */
         uint64_t former_boot;   /* the one before that; 0: unknown */
         int64_t fence_ms;       /* when to decide again; with FENCE_DONE, since when it is off */

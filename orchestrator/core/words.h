@@ -192,7 +192,8 @@ enum dependency_kind {
     X(PROBE, "probe")         \
     X(CUTOVER, "cutover")     \
     X(DETACH, "detach")       \
-    X(ARM, "arm")
+    X(ARM, "arm")             \
+    X(POWER, "power")
 
 #define RESULT_LIST(X)            \
     X(DONE, "done")               \

@@ -147,6 +147,24 @@ def who_cannot_be_asked_is_switched_off_first(lab):
         power.close()
 
 
+@scenario(tier="slow", settings=HASTY, settle=False, seconds=60,
+          edits=(ONCE, *FENCED, ('fence_after = "1s";', 'fence_after = "1s"; fences_max = 1;')))
+def a_node_that_is_off_already_needs_no_budget(lab):
+    lab.edit_all(("@DIR@", lab.dir))
+    with contextlib.closing(Power(lab)) as power:
+        for n in (1, 2):
+            power.plug(n)
+        start_once(lab)
+        lab.lab("cut", 1)
+        wait_for("web is steady on n2", lambda: lab.is_settled("n2"), 60)
+        lab.lab("heal", 1)
+        lab.lab("power", 1, "on")
+        lab.in_journal("fence n1: is back after it was off", 30)
+        lab.lab("power", 2, "off")
+        lab.in_journal("n2: does not count for recovery.fences_max: bmc2 reports that it is off already", 60)
+        lab.client_reaches("n1")
+
+
 # ---------------------------------------------------------------- resource agents, slow scripts
 
 OCF = (RESTART, 'agent = [ "ocf:heartbeat:nginx", "configfile=/run/node/nginx.conf" ];')
@@ -444,6 +462,9 @@ def what_belongs_together_moves_in_order(lab):
     all_are_steady_on("n2")
     said = lab.ctl("switchover", "app", "--to", "n1", "--yes").stdout
     claim("app is active on n1" in said, said)
+    all_are_steady_on("n1")
+    said = lab.ctl("switchover", "db", "--to", "n2", "--yes").stdout
+    claim(noted(lab)[-1] == "start app on n2", f"it did not wait for the follower: {said}")
 
 
 # ---------------------------------------------------------------- restraint

@@ -75,6 +75,21 @@ TEST(each_restraint_prevents_the_power_off, .rows = COUNT_OF(restraints))
     ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
 }
 
+TEST(a_node_that_is_off_already_needs_no_budget, .rows = 2)
+{
+    bench_reach(&b, "n1", true);
+    b.core->rules = RULES_PLANNER;
+    budget_spend(&b.core->fences, b.at_ms);
+    bench_reach(&b, "n1", false);
+    uint64_t id = bench_order(&b, ORDER_POWER, "n1");
+    bench_tell(&b, ORDER_POWER, id, "n1", "n1", _i == 0 ? RESULT_DONE : RESULT_FAILED);
+    bench_wait(&b, AFTER_MS);
+    ck_assert_uint_eq(bench_order(&b, ORDER_POWER, "n1"), 0);
+    ck_assert_int_eq(bench_order(&b, ORDER_FENCE, "n1") != 0, _i == 0);
+    ck_assert_uint_eq(bench_order(&b, ORDER_START, "n2"), 0);
+    ck_assert_uint_eq(budget_used(&b.core->fences, b.at_ms, WINDOW_MS), 1);
+}
+
 static const struct report {
     const char *node;
     enum order_result result;

@@ -26,6 +26,7 @@ void fence_begin(struct core *core, int32_t i, const struct decision *d, struct 
         budget_spend(&core->fences, core->at_ms);
     fence_set(node, FENCE_RUNNING, core->at_ms + node->fence_timeout_ms + ORDER_SLACK_MS);
     node->fence_order = core->index;
+    node->power = POWER_UNASKED;
     parting_note_fence(core, false);
     stale_node(core, i);
     journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, node->name, "%s (rule %d, %s)", d->text,
@@ -57,6 +58,7 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
     struct node *node = core_node(core, i);
     node->fence_tries = 0;
     node->fence_order = 0;
+    node->power = POWER_UNASKED;
     node->fence_author[0] = '\0';
     text_copy(node->fence_text, sizeof(node->fence_text), how);
     fence_set(node, FENCE_DONE, core->at_ms);
@@ -87,6 +89,19 @@ static void report_hold(struct node *node, const struct decision *d, struct effe
     node->fence_rule = (uint8_t)d->rule;
 }
 
+/* With a budget of 0, only operators may use the devices. */
+static void ask_for_power(struct core *core, int32_t i)
+{
+    struct node *node = core_node(core, i);
+    int64_t affordable_ms = fence_affordable_ms(core, node);
+    if (core->rules < RULES_PLANNER || node->power != POWER_UNASKED ||
+        node->fence_timeout_ms == 0 || !node_is_unreachable(node) || affordable_ms <= core->at_ms ||
+        affordable_ms == NEVER_MS)
+        return;
+    core_busy_node(core, i)->power = POWER_ASKED;
+    node->fence_order = core->index;
+}
+
 static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct effects *effects)
 {
     struct node *node = core_node(core, i);
@@ -99,8 +114,11 @@ static bool advance(struct core *core, int32_t i, bool may_be_wanted, struct eff
         if (!may_be_wanted || !fence_is_wanted(core, i, &wish)) {
             node->fence_rule = RULE_NONE;
             node->fence_tries = 0;
+            node->fence_order = 0;
+            node->power = POWER_UNASKED;
             return false;
         }
+        ask_for_power(core, i);
         fence_decide(core, i, NULL, &d);
         if (d.acts && wish.service != NONE && core->rules >= RULES_PLANNER) {
             stale_replan(core, wish.service); /* The planner may see that it is needless by now. */
@@ -187,6 +205,27 @@ bool fence_outcome(struct core *core, const struct fact *f, struct effects *effe
     else
         end_badly(core, i, f->outcome.text[0] ? f->outcome.text : result_name(f->outcome.result),
                   effects);
+    return true;
+}
+
+/* The usual power-off follows, so this answer alone lets no service start. */
+bool fence_note_power(struct core *core, const struct fact *f, struct effects *effects)
+{
+    int32_t i = core_find_node(core, f->outcome.node);
+    struct node *node = i == NONE ? NULL : core_node(core, i);
+    if (node == NULL || node->power != POWER_ASKED || node->fence_order != f->outcome.order)
+        return false;
+    core->is_fence_stale = true;
+    node->fence_order = 0;
+    node->power = f->outcome.result == RESULT_DONE ? POWER_OFF : POWER_ON;
+    if (node->power == POWER_OFF)
+        journal_add(effects, SEVERITY_INFO, EVENT_FENCE, node->name,
+                    "does not count for recovery.fences_max: %s", f->outcome.text);
+    else
+        journal_add(effects, SEVERITY_WARNING, EVENT_HOLD, node->name,
+                    "not switched off (rule %d, %s): recovery.fences_max is used up, and it may "
+                    "still be on (%s); to go on, run 'ephorctl fence %s'",
+                    RULE_FENCE, rule_name(RULE_FENCE), f->outcome.text, node->name);
     return true;
 }
 

@@ -18,6 +18,7 @@ bool fence_settle(struct core *core, struct effects *effects);
 
 /* How a FENCE order ended. False: no such order is open. */
 bool fence_outcome(struct core *core, const struct fact *fact, struct effects *effects);
+bool fence_note_power(struct core *core, const struct fact *f, struct effects *effects);
 
 /* An operator asks for it, or says that it is off. */
 void fence_request(struct core *core, const struct fact *fact, struct effects *effects);

@@ -85,11 +85,12 @@ static void vip_orders(const struct core *core, core_order_fn *emit, void *data)
     }
 }
 
-/* Fences, addresses and roles have orders of their own, and the other commands only wait. */
+/* Fences, addresses and roles have orders of their own, and the other commands only wait. A stop
+ * that has failed has no id while it waits for the next step. */
 static void emit_command(const struct core *core, const struct ledger_command *command,
                          core_order_fn *emit, void *data)
 {
-    if (command->member == NONE)
+    if (command->member == NONE || command->id == 0)
         return;
     const struct member *m = core_member(core, command->member);
     bool is_started = core_service(core, m->service)->run == RUN_ACTIVE;
@@ -194,9 +195,9 @@ static void fence_orders(const struct core *core, core_order_fn *emit, void *dat
 {
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++) {
         const struct node *node = core_node(core, i);
-        if (!node_is_being_fenced(node))
+        if (!node_is_being_fenced(node) && node->power != POWER_ASKED)
             continue;
-        struct order order = {.kind = ORDER_FENCE,
+        struct order order = {.kind = node->power == POWER_ASKED ? ORDER_POWER : ORDER_FENCE,
                               .id = node->fence_order,
                               .node = i,
                               .service = NONE,

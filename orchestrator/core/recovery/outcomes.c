@@ -175,6 +175,7 @@ static void apply_outcome(struct core *core, const struct fact *f, struct effect
     bool is_vip = f->outcome.kind == ORDER_HOLD || f->outcome.kind == ORDER_RELEASE;
     bool is_known = f->outcome.kind == ORDER_ASK     ? answered_outcome(core, f)
                     : f->outcome.kind == ORDER_FENCE ? fence_outcome(core, f, effects)
+                    : f->outcome.kind == ORDER_POWER ? fence_note_power(core, f, effects)
                     : is_vip                         ? vip_outcome(core, f, effects)
                                                      : command_outcome(core, f, effects);
     if (!is_known)

@@ -239,13 +239,19 @@ static bool is_to_be_known(const struct core *core, int32_t i, const struct fenc
     return true;
 }
 
+int64_t fence_affordable_ms(const struct core *core, const struct node *node)
+{
+    return fence_is_paid(node) ? 0
+                               : budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms,
+                                                core->fences_max);
+}
+
 /* Rule 23 has a time and a budget. */
 static bool is_too_soon(const struct core *core, int32_t i, const struct fence_wish *wish,
                         struct rule_trace *trace, struct decision *d)
 {
     const struct node *node = core_node(core, i);
-    int64_t budget_ms =
-        budget_next_ms(&core->fences, core->at_ms, core->fences_window_ms, core->fences_max);
+    int64_t budget_ms = fence_affordable_ms(core, node);
     int64_t after_ms =
         (node_is_reached(node) ? wish->since_ms : node->reach_since_ms) + core->fence_after_ms;
     char wait[32];
@@ -256,7 +262,7 @@ static bool is_too_soon(const struct core *core, int32_t i, const struct fence_w
                     rule_time_left(core, trace, after_ms, wait));
         return true;
     }
-    if (budget_ms <= core->at_ms || fence_is_paid(node))
+    if (budget_ms <= core->at_ms)
         return false;
     rule_wake(d, budget_ms);
     rule_decide(d, trace, RULE_FENCE, "%u nodes were already switched off%s%s",

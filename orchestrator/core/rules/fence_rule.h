@@ -39,10 +39,14 @@ bool fence_is_due(const struct core *core, int32_t member, struct decision *deci
  * node. */
 bool fence_may_be_wanted(const struct core *core);
 
-/* A node costs the budget once, however often its devices have to be asked. */
+/* A node costs the budget once, however often its devices have to be asked. One that is off
+ * already costs nothing, because the budget protects machines that may be healthy. */
 static inline bool fence_is_paid(const struct node *node)
 {
-    return node->fence_tries > 0;
+    return node->fence_tries > 0 || node->power == POWER_OFF;
 }
+
+/* Returns when the budget allows the power-off of this node. */
+int64_t fence_affordable_ms(const struct core *core, const struct node *node);
 
 #endif

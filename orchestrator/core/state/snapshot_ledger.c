@@ -50,5 +50,7 @@ struct visit snapshot_visit_ledger(struct visit v, struct core *core)
         visit_instance(&v, core, core_member(core, i));
     for (int32_t i = 0; i < core_service_count(core); i++)
         visit_stop(&v, core, core_service(core, i));
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        visit_u8(&v, &core_node(core, i)->power, POWER_COUNT);
     return v;
 }

@@ -53,6 +53,7 @@ static const Ephor__Action *action_of(const Ephor__Service *s, enum order_kind k
     case ORDER_HOLD:
     case ORDER_RELEASE:
     case ORDER_FENCE:
+    case ORDER_POWER:
     case ORDER_ASK:
     case ORDER_PROBE:
     case ORDER_CUTOVER:
@@ -293,7 +294,7 @@ static void add_order(void *data, const struct order *order)
         return;
     to->left_ms = order->deadline_ms -
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
-    if (order->kind == ORDER_FENCE)
+    if (order->kind == ORDER_FENCE || order->kind == ORDER_POWER)
         fill_fence(list, order, to);
     else if (order->kind == ORDER_ARM)
         fill_arm(list, order, to);
