@@ -146,6 +146,18 @@ TEST(a_paused_group_follows_a_request_in_order)
     expect("stop web n2, stop app n2, restart files n2, start app n2, start web n2, ");
 }
 
+TEST(a_start_that_the_checks_do_not_confirm_is_not_undone_during_a_pause, .rows = 2)
+{
+    stack_open((struct stack){.is_group = false});
+    bench_say(&b, 1, WEB_N2, STATE_CRITICAL);
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    expect("stop web n1, start web n2, ");
+    if (_i == 1)
+        bench_ask(&b, VERB_PAUSE, "", "");
+    bench_wait(&b, service_settings(service(WEB))->restart_grace_ms);
+    ck_assert_int_eq(bench_order(&b, ORDER_STOP, "n2") != 0, _i == 0);
+}
+
 TEST(a_paused_dependant_holds_nothing_up)
 {
     stack_open((struct stack){.is_group = false});

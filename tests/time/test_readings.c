@@ -102,6 +102,22 @@ TEST(a_primary_that_is_out_of_reach_writes_until_clients_lose_it, .rows = COUNT_
     expect_promotion(absences[_i].is_promoted);
 }
 
+TEST(a_stop_in_between_does_not_hide_the_age_of_the_reading, .rows = 2)
+{
+    teardown();
+    addresses = 0;
+    setup();
+    web()->fencing = FENCING_REQUIRED;
+    fail_unseen();
+    pass(_i == 0 ? RECENT_MS : LONG_MS);
+    bench_ask(&b, VERB_STOP, "web", "");
+    confirm_fence(0);
+    report("", "standby 100", "standby 100");
+    bench_ask(&b, VERB_START, "web", "");
+    report_for(web()->order, "", "standby 100", "standby 100");
+    ck_assert_msg(strcmp(promoted(), _i == 0 ? "n2" : "") == 0, "%s", why());
+}
+
 enum { WHILE_IT_WORKED, WITHOUT_A_LEADER };
 
 TEST(only_the_waits_of_the_policy_are_accepted, .rows = 2)

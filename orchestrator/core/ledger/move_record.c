@@ -103,11 +103,14 @@ static void forget_declaration(struct core *core, int32_t member)
 /* No instance is active, so what was compared has to be read again. */
 static void note_stopped(struct core *core, struct service *s)
 {
+    bool has_just_ended = ledger_progress(s) < GOAL_BETWEEN;
     move_compare_reset(core, number_of(core, s));
     forget_declaration(core, s->from);
     if (s->target == NONE)
         move_set_active(core, s, NONE);
     move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
+    if (has_just_ended)
+        move_compare_note_end(core, number_of(core, s));
 }
 
 static void drop_goal(struct core *core, struct service *s)

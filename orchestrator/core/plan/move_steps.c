@@ -21,6 +21,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -396,6 +397,7 @@ static bool confirm(struct move *m)
         return true;
     bool tries_another =
         target->verdict == STATE_CRITICAL && move_may_try_another(m->core, m->s) &&
+        decide_is_allowed(m->core, m->service, NULL, &(struct decision){.wake_ms = NEVER_MS}) &&
         fit_best(m->core, head, dependency_member_on(m->core, head, target->node)) != NONE &&
         order_find_missing(m->core, m->service, NONE, m->d).service == NONE;
     return take(m, tries_another ? ACTION_GIVE_UP : ACTION_FINISH,

@@ -56,13 +56,15 @@ bool reason_awaits_order(struct look *l)
     return missing.service != NONE || earlier != NONE;
 }
 
-/* An instance of a clone that is being stopped will lose the role with which it was found. */
+/* An instance that is being stopped will lose the role with which it was found. */
 bool reason_is_in_place(struct look *l)
 {
     for (int32_t i = l->s->member_first;
          i < l->s->member_first + l->s->member_count && l->s->active == NONE; i++) {
-        if (!l->s->can_promote || !ledger_is_busy(core_member(l->core, i)) ||
-            !ledger_is_halting(l->core, i) || probe_of(l->core, i)->instance != INSTANCE_FOUND)
+        const struct member *m = core_member(l->core, i);
+        bool is_ending = ledger_running(m) == COMMAND_STOP ||
+                         (l->s->can_promote && ledger_is_busy(m) && ledger_is_halting(l->core, i));
+        if (!is_ending || probe_of(l->core, i)->instance != INSTANCE_FOUND)
             continue;
         rule_decide(l->d, l->trace, RULE_WAITING, "waiting for its stop on %s",
                     core_node_of(l->core, i)->name);

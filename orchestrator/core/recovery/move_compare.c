@@ -47,7 +47,8 @@ static int64_t accepted_wait_ms(const struct core *core, const struct replicatio
 {
     const struct member *m = core_member(core, s->from);
     const struct node *node = core_node_of(core, s->from);
-    int64_t allowed_ms = site_is_other(core, s->target) ? service_settings(s)->site_wait_ms : 0;
+    bool is_far = s->target != NONE && site_is_other(core, s->target);
+    int64_t allowed_ms = is_far ? service_settings(s)->site_wait_ms : 0;
     if (node->fence_timeout_ms > 0)
         allowed_ms += (int64_t)core->fence_after_ms + node->fence_timeout_ms;
     int64_t from_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
@@ -89,6 +90,14 @@ static bool is_outdated(const struct core *core, const struct replication *r,
 {
     return age_may_exceed(count_unread_time(core, r, s),
                           (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
+}
+
+void move_compare_note_end(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    if (r != NULL && s->from != NONE)
+        r->is_outdated = is_outdated(core, r, s);
 }
 
 /* Can standbys still receive writes from the old primary? */

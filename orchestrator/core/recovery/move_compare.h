@@ -12,6 +12,10 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
 /* The old node is asked to stop: what was compared before does not count. */
 void move_compare_reset(struct core *core, int32_t service);
 
+/* The old primary has just ended. Its last reading is judged now, because this goal may be dropped,
+ * and a later one has no origin. */
+void move_compare_note_end(struct core *core, int32_t service);
+
 /* True: it is decided. The service's target is the member to promote, or NONE. */
 bool move_compare_end(struct core *core, int32_t service, struct effects *effects);
 
