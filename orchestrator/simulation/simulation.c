@@ -261,7 +261,7 @@ static void end_positions(struct simulation *p, struct simulated_order *o)
 {
     const struct service *s = core_service(p->core, o->service);
     if (ledger_move_command(s).id == o->id)
-        simulation_positions(p->core, o->service, has_position, p);
+        simulation_positions(p->core, o->service, p->start_ms, has_position, p);
     simulation_take(p, (struct fact){.kind = FACT_TICK, .at_ms = o->due_ms});
     struct ledger_command next = ledger_move_command(s);
     o->phase = next.kind == COMMAND_COMPARE && next.id == o->id ? PLAYED_ORDERED : PLAYED_OVER;

@@ -24,8 +24,8 @@ void simulation_positions_lose_node(struct core *core, int32_t node)
     }
 }
 
-void simulation_positions(struct core *core, int32_t service, simulation_answers_fn *answers,
-                          const void *data)
+void simulation_positions(struct core *core, int32_t service, int64_t start_ms,
+                          simulation_answers_fn *answers, const void *data)
 {
     const struct service *s = core_service(core, service);
     struct replication *r = replication_of(core, service);
@@ -48,7 +48,8 @@ void simulation_positions(struct core *core, int32_t service, simulation_answers
             p->role = POSITION_STANDBY;
         }
     }
-    if (ledger_goal(s).origin != NONE && !r->is_outdated) {
+    /* A primary that ends in the forecast has been read until then. */
+    if (ledger_goal(s).origin != NONE && (!r->is_outdated || s->since_ms > start_ms)) {
         r->seen_ms = core->at_ms;
         r->reading = r->serving = (struct instant){core->at_ms, 0};
     }
