@@ -1,4 +1,4 @@
-"""The group of the system test: three units, each of which requires the one before. They log a wrong order themselves."""
+"""The group of the system test: three units, each requiring the one before. They log a wrong order themselves."""
 import os
 
 from machines import NETWORK, Machine

@@ -8,7 +8,8 @@ from steps import Fault, Operator, step
 
 
 def find_holder(op: Operator) -> Machine:
-    return next(machine for machine in op.site.machines if machine.name == op.site.books.holder())
+    machines: list[Machine] = op.site.machines
+    return next(machine for machine in machines if machine.name == op.site.books.holder())
 
 
 def expect_running(op: Operator, machine: Machine, services: tuple[str, ...]) -> None:
