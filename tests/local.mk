@@ -92,7 +92,7 @@ list-tests:
 programs: $(BUILT_SOURCES) config.h tests/harness/paths.h
 	@$(MAKE) $(AM_MAKEFLAGS) $(WANTED)
 # The programs that scripts among FAST_TESTS start, and those that scripts start in the build without sanitizers.
-FAST_NEEDS = actions/gate past_replay
+FAST_NEEDS = actions/gate ephorctl past_replay
 SHIPPED_NEEDS = made_up_series perfitems resident_c stage tests/modules/echo.so
 
 # A benchmark refuses any build but an optimized one, except when it only shows that it works.

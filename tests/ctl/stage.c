@@ -8,6 +8,7 @@
 #include "orchestrator/status/status.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/token.h"
+#include "tests/harness/leader.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -65,6 +66,11 @@ void stage_apply(struct stage *s, Ephor__Fact *fact)
     free(bytes);
 }
 
+static void commit_steps(void *stage, Ephor__Fact *fact)
+{
+    stage_apply(stage, fact);
+}
+
 /* After a recheck of a node or member, the new logins of all controllers work. */
 static void test_logins(struct stage *s)
 {
@@ -97,7 +103,10 @@ static void on_order(void *data, const struct order *order)
 /* Every order that is owed ends well. */
 void stage_work(struct stage *s)
 {
-    for (int round = 0; s->works && s->machine.core != NULL && round < 10; round++) {
+    for (int round = 0; s->machine.core != NULL; round++) {
+        leader_log_steps(&s->machine, commit_steps, s);
+        if (!s->works || round == 10)
+            return;
         const struct core *core = s->machine.core;
         struct owed owed = {.count = 0};
         core_orders(core, on_order, &owed);

@@ -328,6 +328,7 @@ static void carry_out(struct system sys, const struct order *order, enum order_r
     case ORDER_PROBE:
     case ORDER_CUTOVER:
     case ORDER_POSITIONS:
+    case ORDER_POWER:
     case ORDER_KIND_COUNT:
         break;
     }

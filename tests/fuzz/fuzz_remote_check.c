@@ -95,6 +95,12 @@ Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member)
     return (Ephor__AgentRole)((member + actor->question_count) % 5);
 }
 
+const Ephor__Action *agent_find_former(const struct actor *actor, size_t member)
+{
+    (void)actor, (void)member;
+    return NULL;
+}
+
 void agent_role_note(struct actor *actor, size_t member, int status)
 {
     (void)actor, (void)member, (void)status;

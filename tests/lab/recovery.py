@@ -462,7 +462,7 @@ def what_belongs_together_moves_in_order(lab):
     all_are_steady_on("n2")
     said = lab.ctl("switchover", "app", "--to", "n1", "--yes").stdout
     claim("app is active on n1" in said, said)
-    all_are_steady_on("n1")
+    wait_for("no action is in progress", lambda: all(s["phase"] == "steady" for s in lab.status()["services"]))
     said = lab.ctl("switchover", "db", "--to", "n2", "--yes").stdout
     claim(noted(lab)[-1] == "start app on n2", f"it did not wait for the follower: {said}")
 

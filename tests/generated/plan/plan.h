@@ -213,9 +213,9 @@ static inline bool gen_is_exclusive(const struct gen_service *service)
     return gen_is(service, TRAIT_ACTIVE_ONLY) || gen_is(service, TRAIT_ROLES);
 }
 
-#define FOR_EACH_BIT(i, bits)                       \
-    for (int32_t i##_rest = (int32_t)(bits), i = 0; \
-         i##_rest != 0 && (i = __builtin_ctz((unsigned)i##_rest), true); i##_rest &= i##_rest - 1)
+#define FOR_EACH_BIT(i, bits)                                                         \
+    for (int64_t i##_rest = (int64_t)(bits); i##_rest != 0; i##_rest &= i##_rest - 1) \
+        for (int32_t i = __builtin_ctzll((uint64_t)i##_rest); i >= 0; i = -1)
 
 /* ---- plan.c */
 
