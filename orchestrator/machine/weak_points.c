@@ -322,10 +322,11 @@ static bool has_outside_check(const struct core *core, int32_t first)
     return false;
 }
 
-/* Only a lease, or a check that runs elsewhere, shows that the node of a group is dead. */
+/* Before the planner, only a lease or a check that runs elsewhere shows that a node is dead. */
 static bool misses_dead_node(const struct core *core, int32_t head)
 {
-    if (dependency_head(core, head) != head || !service_has_stop(core_service(core, head)))
+    if (core->rules >= RULES_PLANNER || dependency_head(core, head) != head ||
+        !service_has_stop(core_service(core, head)))
         return false;
     for (int32_t i = head; i != NONE;
          i = dependency_next_follower(core, head, i == head ? NONE : i)) {

@@ -64,7 +64,9 @@ static bool works(const struct failure_world *w, int32_t member)
         return false;
     const struct member *m = core_member(w->simulation.core, member);
     if (w->counts_commands &&
-        (ledger_running(m) == COMMAND_RESTART || ledger_running(m) == COMMAND_REJOIN))
+        (ledger_running(m) == COMMAND_RESTART || ledger_running(m) == COMMAND_REJOIN ||
+         ledger_running(m) == COMMAND_HALT ||
+         ledger_instance_of(w->simulation.core, member)->is_halted))
         return false;
     return m->verdict != STATE_CRITICAL && !failure_world_is_hit(w, member);
 }

@@ -14,6 +14,14 @@ static bool restarts_a_member(const struct core *core, const struct service *s)
     return false;
 }
 
+static bool is_halted_everywhere(const struct core *core, const struct service *s)
+{
+    int32_t i = s->member_first;
+    while (i < s->member_first + s->member_count && ledger_is_halting(core, i))
+        i++;
+    return i == s->member_first + s->member_count;
+}
+
 /* The world is left as it was, because the forecast judges the final state without these flags. */
 static bool is_interrupted(struct failure_world *w, int32_t service)
 {
@@ -46,6 +54,7 @@ void interruptions_track(struct failure_world *w)
             it->duration_ms += core->at_ms - it->since_ms;
         }
         it->is_down = is_down;
+        it->is_partial &= !is_halted_everywhere(core, core_service(core, i));
         it->awaits_provider |= is_down && awaits_provider(core, i);
     }
 }

@@ -97,13 +97,14 @@ class Failures(unittest.TestCase):
             file.write(text)
         self.assertEqual(self.causes(), [("services.*.checks", 2, ["web"])])
 
-    def test_a_check_on_the_node_does_not_notice_its_death(self) -> None:
+    def test_a_monitor_alone_is_enough_to_leave_a_dead_node(self) -> None:
         job = service("job", "12", 'agent = [ "ocf:heartbeat:Dummy" ];')
         self.write(job, FENCE)
         self.assertEqual(self.causes(), [])
         self.write(job.replace('checks = [ "port" ];', ""), FENCE)
-        self.assertEqual(self.causes(), [("services.*.checks", 1, ["job"])])
-        self.assertIn("such as icmp", self.ctl("check", self.path, "--failures").stdout)
+        self.assertEqual(self.causes(), [])
+        self.write(job.replace('checks = [ "port" ];', ""))
+        self.assertNotEqual(self.causes(), [])  # It needs a fence device.
 
     def test_the_time_limit_is_reported(self) -> None:
         self.write("".join(service(f"s{i}", "1234", f'hold_down = "{i + 1}s";') for i in range(50)))

@@ -109,13 +109,13 @@ static enum fault run_command(const struct order *order)
         world.hanging[order->node] = order->id;
     if (order->kind == ORDER_PROMOTE && !i->runs)
         return FAULT_FAILS;
-    if (fault != FAULT_NONE)
+    if (fault != FAULT_NONE && fault != FAULT_FAILS_AFTER_ALL)
         return fault == FAULT_IS_USELESS ? FAULT_NONE : fault;
     i->is_promoted =
         strstr(verb, "promote") != NULL || (i->is_promoted && strcmp(verb, "start") == 0);
     if (order->kind != ORDER_DEMOTE)
         i->runs = order->kind != ORDER_STOP;
-    return FAULT_NONE;
+    return fault;
 }
 
 static bool carry_out(const struct order *order)
@@ -185,7 +185,9 @@ static void run_checks(void)
         opinions.n_changes++;
         ephor__opinion_change__init(change);
         change->check = (uint32_t)i;
-        change->state = instance->runs ? EPHOR__STATE__STATE_OK : EPHOR__STATE__STATE_CRITICAL;
+        change->state = instance->runs && !world.is_off[instance->node]
+                            ? EPHOR__STATE__STATE_OK
+                            : EPHOR__STATE__STATE_CRITICAL;
     }
     apply(EPHOR__FACT__BODY_OPINIONS, &opinions);
 }
@@ -335,6 +337,12 @@ void cluster_power_on(const char *node)
 {
     world.is_off[node[1] - '1'] = false;
     world.boots[node[1] - '1']++;
+    report_reach(node[1] - '1');
+}
+
+void cluster_cut(const char *node, bool is_cut)
+{
+    world.is_off[node[1] - '1'] = is_cut;
     report_reach(node[1] - '1');
 }
 

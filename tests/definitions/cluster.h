@@ -42,7 +42,8 @@ enum fault {
     FAULT_NONE,
     FAULT_FAILS,
     FAULT_HANGS,
-    FAULT_IS_USELESS /* It only reports success. */
+    FAULT_FAILS_AFTER_ALL, /* It has its effect, but reports a failure. */
+    FAULT_IS_USELESS       /* It only reports success. */
 };
 
 /* It applies to each command whose record begins like this. There is one fault at a time. */
@@ -54,6 +55,7 @@ void cluster_set_interval(int64_t ms);
 void cluster_crash(const char *service, const char *node);
 void cluster_power_off(const char *node);
 void cluster_power_on(const char *node);
+void cluster_cut(const char *node, bool is_cut);
 void cluster_ask(Ephor__Verb verb, const char *service, const char *node);
 
 /* Goes on from a snapshot, which has to give the same snapshot again. */

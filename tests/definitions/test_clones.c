@@ -162,6 +162,83 @@ TEST(the_role_leaves_a_node_whose_mount_stays_down)
     EXPECT_RUNNING("db* n2, mount n2, ");
 }
 
+#define JOB SERVICE("job", ON_2 AGENT(1) REQUIRES("mount"))
+#define WORKER SERVICE("worker", ON_2 AGENT(1) REQUIRES("job"))
+
+/* The job runs on n2, and so not on the member that the mount calls active. */
+static void start_job_on_n2(const char *services)
+{
+    cluster_start(services);
+    cluster_ask(EPHOR__VERB__FAILOVER, "job", "n2");
+    cluster_run(90000);
+}
+
+TEST(a_service_that_runs_once_needs_the_instance_on_its_node)
+{
+    start_job_on_n2(MOUNT(1) JOB WORKER);
+    cluster_crash("mount", "n1");
+    EXPECT("restart mount n1, ");
+    cluster_crash("mount", "n2");
+    EXPECT("stop worker n1, stop job n2, restart mount n2, start job n2, start worker n1, ");
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    EXPECT("stop worker n1, stop mount n1, stop job n2, stop mount n2, ");
+}
+
+TEST(the_drain_of_another_node_leaves_it_alone)
+{
+    start_job_on_n2(MOUNT(1) JOB);
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    EXPECT("");
+}
+
+TEST(it_leaves_and_avoids_a_node_whose_mount_stays_down, .rows = 2)
+{
+    start_job_on_n2(_i ? SERVICE("mount", ON_2 CLONE(1) "restart_budget = 0; ") JOB : MOUNT(1) JOB);
+    cluster_set_fault("restart mount n2", FAULT_FAILS);
+    cluster_crash("mount", "n2");
+    cluster_run(45000);
+    EXPECT_RUNNING("job n1, mount n1, ");
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    EXPECT("");
+}
+
+TEST(its_failed_stop_keeps_only_the_instance_on_its_node)
+{
+    start_job_on_n2(MOUNT(1) JOB);
+    cluster_set_fault("stop job", FAULT_FAILS);
+    cluster_ask(EPHOR__VERB__RESTART_MEMBER, "mount", "n2");
+    EXPECT("stop job n2, ");
+    cluster_crash("mount", "n1");
+    ck_assert_str_eq(cluster_run(10000), "restart mount n1, ");
+}
+
+TEST(a_failed_stop_does_not_hold_up_a_service_whose_node_has_died, .rows = 2)
+{
+    cluster_start(SERVICE("db", ON_2 AGENT(1) "fencing = \"none\"; ")
+                      SERVICE("web", ON_2 CLONE(1) REQUIRES("db")));
+    cluster_set_fault("stop web n2", _i ? FAULT_HANGS : FAULT_FAILS);
+    cluster_power_off("n1");
+    ck_assert_str_eq(cluster_run(300000), "stop web n2, start db n2, ");
+}
+
+TEST(the_leftovers_of_a_node_stop_from_the_top)
+{
+    cluster_start(SERVICE("disk", ON_2 AGENT(1) "fencing = \"none\"; ")
+                      SERVICE("web", ON_2 AGENT(1) "fencing = \"none\"; " REQUIRES("disk")));
+    cluster_cut("n1", true);
+    EXPECT("start disk n2, start web n2, ");
+    cluster_cut("n1", false);
+    EXPECT("stop web n1, stop disk n1, ");
+}
+
+TEST(nothing_starts_on_a_service_that_its_failed_stop_has_ended)
+{
+    cluster_start(SERVICE("disk", ON_2 AGENT(1)) SERVICE("web", ON_2 AGENT(1) REQUIRES("disk")));
+    cluster_set_fault("stop disk n1", FAULT_FAILS_AFTER_ALL);
+    cluster_ask(EPHOR__VERB__FAILOVER, "disk", "n2");
+    EXPECT("stop web n1, stop disk n1, restart disk n1, start web n1, ");
+}
+
 static int32_t holder(void)
 {
     return core_vip(cluster.machine.core, 0)->holder;
@@ -178,6 +255,16 @@ TEST(the_address_leaves_an_instance_that_is_stopped, .rows = 2)
     cluster_crash("mount", node);
     cluster_run(15000);
     ck_assert(holder() != NONE && holder() != first);
+}
+
+TEST(no_address_is_released_that_a_pause_would_keep_free)
+{
+    cluster_start(SERVICE("mount", ON_3 CLONE(1)) SPREAD(1));
+    int32_t first = holder();
+    cluster_ask(EPHOR__VERB__PAUSE, "", "");
+    cluster_ask(EPHOR__VERB__RESTART_MEMBER, "mount", core_node(cluster.machine.core, first)->name);
+    cluster_run(45000);
+    ck_assert_int_eq(holder(), first);
 }
 
 TEST(new_parameters_roll_over_the_nodes)

@@ -82,7 +82,6 @@ SUBJECTS = {
                      "lab/first_steps lab/postgres_setup tutorial_* ansible_*"),
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites quorum/leader_handover", "lab/sites"),
-    "stop": Subject("core/ledger/stop_request core/plan/ ctl/commands/ask_stop status/view/stops", "lab/stop_requests"),
     "views": Subject("status/ machine/notifications machine/label_downtimes machine/timeline",
                      "lab/told teams actions_in_a_browser all_controllers_count_* */problems"),
 }

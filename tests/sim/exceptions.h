@@ -35,7 +35,7 @@
       "found and stopped it.")                                                                     \
     X(LOST_CLONE, "lost-clone", "ORDERED", \
       "An instance of a clone that cannot be reached holds nothing beneath it, unless it is " \
-      "promoted.") \
+      "promoted. One whose stop has failed holds no start.") \
     X(DECLARED_STOPPED, "declared-stopped", "ONE-PRIMARY",                                         \
       "A member that a person has wrongly declared stopped runs until Ephor reaches its node "     \
       "again.")                                                                                    \

@@ -251,6 +251,7 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
     unconfirmed_stop_count_failure(core, core_member(core, s->from));
     core->moves++;
     move_date(core, s); /* The next try has to wait. */
+    verdict_ask(core, core_member(core, s->from)->checks, effects);
     return_to_origin(core, s);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,

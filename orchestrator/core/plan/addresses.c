@@ -137,7 +137,7 @@ static const struct address_reason {
     {RULE_PROVIDER, HOLDS_OF_CHOICE, must_return},
     {RULE_DRAIN, HOLDS_OF_CHOICE | HOLD_MINIMUM, is_drained},
     {RULE_OUT_OF_REACH, HOLDS_OF_ANY, is_lost},
-    {RULE_DEPENDENCY, HOLD_OLD_NODE | HOLD_ROUTE, is_halted},
+    {RULE_DEPENDENCY, HOLD_PAUSE | HOLD_OLD_NODE | HOLD_ROUTE, is_halted},
     {RULE_UNANNOUNCED, HOLDS_OF_BLAME, is_unannounced},
     {RULE_ADDRESS_CHECK, HOLDS_OF_BLAME, fails_address_check},
     {RULE_BETTER_MEMBER, HOLDS_OF_BLAME, has_better_member},

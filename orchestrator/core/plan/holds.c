@@ -70,9 +70,8 @@ static bool is_one_of_many(struct wish *w)
 static bool lacks_base(struct wish *w)
 {
     for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
-        bool is_local = i == w->service && service_of(w)->is_clone;
-        struct missing missing = order_find_missing(
-            w->core, i, is_local ? core_member(w->core, w->target)->node : NONE, w->d);
+        struct missing missing = order_find_missing_without_group(
+            w->core, i, core_member(w->core, w->target)->node, w->d);
         bool is_harmed =
             i == w->service ||
             (core_service(w->core, i)->active != NONE && service_of(w)->active != NONE &&

@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 int32_t order_place_of_group(const struct core *core, int32_t service)
 {
@@ -32,17 +33,47 @@ bool order_is_paused_for(const struct core *core, int32_t user, int32_t base)
 
 /* ---------------------------------------------------------------- clones */
 
-static bool is_local(const struct core *core, int32_t user, int32_t base)
+/* What an instance needs of a service beneath it, if that is not one member. */
+enum {
+    NEEDS_WHOLE = NONE,
+    NEEDS_ANY = -2, /* It depends on a node that is still to be chosen, or on several. */
+};
+
+static int32_t node_of_goal(const struct core *core, int32_t service)
 {
-    const struct service *s = core_service(core, base);
-    return core_service(core, user)->is_clone && s->run == RUN_EVERYWHERE && !s->can_promote &&
-           s->vips == NONE;
+    const struct service *s = core_service(core, service);
+    int32_t member = ledger_progress(s) < GOAL_BETWEEN ? s->active : ledger_goal(s).member;
+    return member == NONE || (s->is_clone && !s->can_promote) ? NONE
+                                                              : core_member(core, member)->node;
 }
 
-/* Returns the member of `base` that the instance of `user` on this node needs, or NONE. */
-static int32_t find_local(const struct core *core, int32_t user, int32_t base, int32_t node)
+/* Returns what the instance of `user` on this node needs of `base`, which lies beneath it. A
+ * service in between passes on the need of its own node. */
+static int32_t find_need(const struct core *core, int32_t user, int32_t base, int32_t node)
 {
-    return is_local(core, user, base) ? dependency_member_on(core, base, node) : NONE;
+    int32_t between = tie_walk_find_first(core, user, base);
+    if (between == NONE || (between == base && !dependency_is_local(core, user, base)))
+        return NEEDS_WHOLE;
+    if (between == base)
+        return node == NONE ? NEEDS_ANY : dependency_member_on(core, base, node);
+    if (!dependency_is_local(core, user, between) ||
+        (node != NONE && dependency_member_on(core, between, node) == NONE))
+        node = node_of_goal(core, between);
+    return find_need(core, between, base, node);
+}
+
+/* The same without a search, for the many services that are needed as a whole by all. */
+static int32_t need_of(const struct core *core, int32_t user, int32_t base, int32_t node)
+{
+    return dependency_may_be_local(core_service(core, base)) ? find_need(core, user, base, node)
+                                                             : NEEDS_WHOLE;
+}
+
+static int32_t need_of_active(const struct core *core, int32_t user, int32_t base)
+{
+    int32_t active = core_service(core, user)->active;
+    return active == NONE ? NEEDS_WHOLE
+                          : need_of(core, user, base, core_member(core, active)->node);
 }
 
 /* An instance that cannot be reached is not fenced for this, because a clone has no exclusive data.
@@ -57,16 +88,25 @@ static bool is_running(const struct core *core, int32_t member)
            !decide_is_held(core, m->node, m->service, NULL, &unused);
 }
 
-/* Returns the next running instance of a clone that needs this member of `base`. With NONE, it is
- * one that needs that service as a whole. */
+/* No stop will be sent for it, so all that is left to do is to start it. */
+static bool has_ended(const struct core *core, const struct service *s)
+{
+    return !s->is_spread && (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN ||
+                             node_standing(core_node_of(core, s->active)) >= STANDING_LOST);
+}
+
+/* Returns the next running instance of a clone that needs this member of `base`, or NEEDS_WHOLE. If
+ * that service has ended, an instance that cannot be stopped has nothing to lose by its start. */
 static int32_t next_instance(const struct core *core, int32_t user, int32_t base, int32_t member,
                              int32_t i)
 {
     const struct service *s = core_service(core, user);
     for (i = i == NONE ? s->member_first : i + 1;
          s->is_clone && !s->is_observed && i < s->member_first + s->member_count; i++)
-        if (find_local(core, user, base, core_member(core, i)->node) == member &&
-            is_running(core, i))
+        if (need_of(core, user, base, core_member(core, i)->node) == member &&
+            is_running(core, i) &&
+            (member != NEEDS_WHOLE || ledger_instance_of(core, i)->halt_again_ms <= core->at_ms ||
+             !has_ended(core, core_service(core, base))))
             return i;
     return NONE;
 }
@@ -159,7 +199,9 @@ struct going order_find_going_on(const struct core *core, int32_t service, int32
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
         const struct service *s = core_service(core, i);
         struct ledger_goal goal = ledger_goal(s);
-        int32_t local = find_local(core, service, i, node);
+        int32_t local = need_of(core, service, i, node);
+        if (local == NEEDS_ANY)
+            continue;
         int32_t restarted = local != NONE ? local : find_restarted(core, s);
         if (local != NONE ? !is_interrupted(core, local)
                           : restarted == NONE && !is_leaving(core, s) && !is_gone(s))
@@ -212,6 +254,22 @@ static bool has_lost_role(const struct core *core, int32_t member)
            replication_is_read_only(core, core_member(core, member)->service);
 }
 
+/* Checks that were asked to run at once have reported a failure by then. */
+enum { RECHECK_MS = 2000 };
+
+bool order_awaits_recheck(const struct core *core, const struct service *s, struct decision *d)
+{
+    int64_t age_ms = core->at_ms - core_service_more(core, s)->moved_ms;
+    if (!s->has_users || !ledger_has_failed_stop(s) || s->active == NONE || age_ms >= RETURN_MS)
+        return false;
+    int32_t i = core_member(core, s->active)->checks;
+    while (i != NONE && age_ms >= RECHECK_MS && !core_is_doubted(core, i))
+        i = core_check(core, i)->next;
+    if (i != NONE)
+        rule_wake(d, core->at_ms + RECHECK_MS / 4);
+    return i != NONE;
+}
+
 /* A node that was away may have booted, so results from before its return prove nothing. A monitor
  * that has lost its result with the node may need a whole interval for the next one. */
 static int64_t trusted_from_ms(const struct core *core, int32_t member)
@@ -254,6 +312,8 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
         node_is_off(node) || (is_in_doubt && node_is_unreachable(node)) ||
         has_lost_role(core, member))
         return SUPPLY_LACKING;
+    if (order_awaits_recheck(core, core_service(core, m->service), d))
+        return SUPPLY_COMING;
     if (more->probe.has_booted)
         return probe_is_awaited(core, member) ? SUPPLY_COMING : SUPPLY_LACKING;
     if (core->at_ms >= trusted_from_ms(core, member))
@@ -286,18 +346,19 @@ static enum supply judge_local(const struct core *core, int32_t member, struct d
 }
 
 /* Within a group, a required service is of no use on another node. */
-struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
-                                  struct decision *d)
+static struct missing find_missing(const struct core *core, int32_t service, int32_t node,
+                                   bool needs_group, struct decision *d)
 {
     struct missing missing = {.service = NONE};
     struct tie_walk walk;
     tie_walk_begin(&walk, core, service, WALK_DOWN);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
-        int32_t local = find_local(core, service, i, node);
-        if (node == NONE && is_local(core, service, i))
+        int32_t local =
+            core_service(core, i)->is_stopped ? NEEDS_WHOLE : need_of(core, service, i, node);
+        if (local == NEEDS_ANY)
             continue;
         enum supply supply = local != NONE ? judge_local(core, local, d) : judge_supply(core, i, d);
-        if (supply == SUPPLY_THERE && node != NONE && local == NONE &&
+        if (supply == SUPPLY_THERE && needs_group && local == NONE &&
             !core_service(core, service)->is_clone &&
             dependency_head(core, i) == dependency_head(core, service) &&
             !dependency_is_on(core, i, node))
@@ -308,6 +369,18 @@ struct missing order_find_missing(const struct core *core, int32_t service, int3
             missing = (struct missing){i, true};
     }
     return missing;
+}
+
+struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
+                                  struct decision *d)
+{
+    return find_missing(core, service, node, node != NONE, d);
+}
+
+struct missing order_find_missing_without_group(const struct core *core, int32_t service,
+                                                int32_t node, struct decision *d)
+{
+    return find_missing(core, service, node, false, d);
 }
 
 void order_explain_missing(const struct core *core, int32_t missing, enum rule rule,
@@ -371,38 +444,29 @@ static bool may_be_active(const struct core *core, int32_t service, int32_t base
            unconfirmed_stop_comes_first(core, s);
 }
 
-/* A promoted clone needs only the instance on its own node, whichever member is the active one. */
-static bool needs_whole(const struct core *core, int32_t user, int32_t base)
+/* Returns a dependant that may be active, and needs this member of `base`, or NEEDS_WHOLE. */
+static int32_t find_user(const struct core *core, int32_t base, int32_t member)
 {
-    return may_be_active(core, user, base) &&
-           (core_service(core, user)->active == NONE ||
-            find_local(core, user, base,
-                       core_member(core, core_service(core, user)->active)->node) == NONE);
+    struct tie_walk walk;
+    int32_t i;
+    tie_walk_begin(&walk, core, base, WALK_UP);
+    while ((i = tie_walk_next(&walk)) != NONE &&
+           !(may_be_active(core, i, base) && need_of_active(core, i, base) == member) &&
+           next_instance(core, i, base, member, NONE) == NONE)
+        continue;
+    return i;
 }
 
 int32_t order_find_active_user(const struct core *core, int32_t service)
 {
-    struct tie_walk walk;
-    int32_t i;
-    tie_walk_begin(&walk, core, service, WALK_UP);
-    while ((i = tie_walk_next(&walk)) != NONE && !needs_whole(core, i, service) &&
-           next_instance(core, i, service, NONE, NONE) == NONE)
-        continue;
-    return i;
+    return find_user(core, service, NEEDS_WHOLE);
 }
 
 int32_t order_find_user_of(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
     int32_t i = order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;
-    struct tie_walk walk;
-    if (i != NONE)
-        return i;
-    tie_walk_begin(&walk, core, service, WALK_UP);
-    while ((i = tie_walk_next(&walk)) != NONE &&
-           next_instance(core, i, service, member, NONE) == NONE)
-        continue;
-    return i;
+    return i != NONE ? i : find_user(core, service, member);
 }
 
 static bool has_stuck_instance(const struct core *core, int32_t user, int32_t base, int32_t member,
@@ -414,23 +478,14 @@ static bool has_stuck_instance(const struct core *core, int32_t user, int32_t ba
         if (again_ms <= core->at_ms)
             continue;
         rule_wake(d, again_ms);
-        rule_decide(
-            d, trace, RULE_STOP_FAILED, "the last stop of %s failed; the next try to move is in %s",
-            service_name(core_service(core, user)), rule_time_left(core, trace, again_ms, wait));
+        const char *name = service_name(core_service(core, user));
+        rule_decide(d, trace, RULE_STOP_FAILED,
+                    "the stop of %s on %s has failed, and is tried again in %s; to go on without "
+                    "it, run 'ephorctl pause %s'",
+                    name, core_node_of(core, i)->name, rule_time_left(core, trace, again_ms, wait),
+                    name);
         return true;
     }
-    return false;
-}
-
-bool order_is_blocked_on(const struct core *core, int32_t member, struct rule_trace *trace,
-                         struct decision *d)
-{
-    int32_t service = core_member(core, member)->service;
-    struct tie_walk walk;
-    tie_walk_begin(&walk, core, service, WALK_UP);
-    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
-        if (has_stuck_instance(core, i, service, member, trace, d))
-            return true;
     return false;
 }
 
@@ -506,17 +561,26 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
     return true;
 }
 
-/* A clone that only follows this service keeps its instances. */
-static bool is_clone_above(const struct core *core, int32_t user, int32_t service)
+static bool is_blocked_by(const struct core *core, int32_t user, int32_t base, int32_t member,
+                          struct stop_terms terms, struct rule_trace *trace, struct decision *d)
 {
+    /* A clone that only follows this service keeps its instances. */
+    return (need_of_active(core, user, base) == member &&
+            is_stuck(core, user, base, terms, trace, d)) ||
+           (core_service(core, user)->is_clone && tie_walk_find_first(core, user, base) != NONE &&
+            has_stuck_instance(core, user, base, member, trace, d));
+}
+
+bool order_is_blocked_on(const struct core *core, int32_t member, struct stop_terms terms,
+                         struct rule_trace *trace, struct decision *d)
+{
+    int32_t service = core_member(core, member)->service;
     struct tie_walk walk;
-    int32_t i;
-    if (!core_service(core, user)->is_clone)
-        return false;
-    tie_walk_begin(&walk, core, user, WALK_DOWN);
-    while ((i = tie_walk_next(&walk)) != NONE && i != service)
-        continue;
-    return i != NONE;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+        if (is_blocked_by(core, i, service, member, terms, trace, d))
+            return true;
+    return order_is_needed(core, member) && order_is_blocked(core, service, terms, trace, d);
 }
 
 bool order_is_blocked(const struct core *core, int32_t service, struct stop_terms terms,
@@ -528,9 +592,7 @@ bool order_is_blocked(const struct core *core, int32_t service, struct stop_term
          terms.with_group && (i = dependency_next_follower(core, service, i)) != NONE;)
         tie_walk_add(&walk, i);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
-        if (is_stuck(core, i, service, terms, trace, d) ||
-            (is_clone_above(core, i, service) &&
-             has_stuck_instance(core, i, service, NONE, trace, d)))
+        if (is_blocked_by(core, i, service, NEEDS_WHOLE, terms, trace, d))
             return true;
     return false;
 }

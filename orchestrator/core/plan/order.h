@@ -7,6 +7,9 @@
  * always start. If a dependant cannot be stopped, the service beneath it gives up its goal, nothing
  * is going any more, and the same rules start the others again.
  *
+ * The instances of a clone are stopped and started one by one. If the clone has neither addresses
+ * nor roles, a dependant needs only the instance on its own node (dependency_is_local).
+ *
  * A dependant in another group that an operator has paused, or a frozen one, is in that person's
  * hands, and holds nothing up. */
 #ifndef CORE_PLAN_ORDER_H
@@ -19,11 +22,6 @@ int32_t order_place_of_group(const struct core *core, int32_t service);
 
 /* A pause covers a whole group, and so does the request that moves or restarts a part of it. */
 bool order_is_paused_for(const struct core *core, int32_t user, int32_t base);
-
-/* ---- clones
- *
- * The instances of a clone are stopped and started one by one. If it requires a service that runs
- * everywhere and has neither addresses nor roles, each instance needs only that on its own node. */
 
 /* ---- what lies beneath a service */
 
@@ -48,8 +46,14 @@ struct missing {
 /* What does this service lack for a start on this node? With NONE, any node will do. */
 struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
                                   struct decision *d);
+/* The same, as long as its group may still come to that node. */
+struct missing order_find_missing_without_group(const struct core *core, int32_t service,
+                                                int32_t node, struct decision *d);
 void order_explain_missing(const struct core *core, int32_t missing, enum rule rule,
                            struct rule_trace *trace, struct decision *d);
+
+/* Has its stop just failed? That may still have ended it, which only new results can show. */
+bool order_awaits_recheck(const struct core *core, const struct service *s, struct decision *d);
 
 /* Returns a service that this one comes `after`, and that is about to be started, or NONE. */
 int32_t order_find_earlier(const struct core *core, int32_t service);
@@ -62,10 +66,8 @@ bool order_is_needed(const struct core *core, int32_t member);
 /* Returns a dependant that may be active, or NONE. */
 int32_t order_find_active_user(const struct core *core, int32_t service);
 
-/* These return a dependant that needs this member and may be active, and whether it cannot stop. */
+/* Returns a dependant that needs this member and may be active, or NONE. */
 int32_t order_find_user_of(const struct core *core, int32_t member);
-bool order_is_blocked_on(const struct core *core, int32_t member, struct rule_trace *trace,
-                         struct decision *d);
 
 struct stop_terms {
     uint64_t index;      /* A stop that has failed after this entry is not tried again. */
@@ -79,6 +81,10 @@ struct stop_terms {
 /* Settles the decision if a dependant cannot be stopped on these terms. */
 bool order_is_blocked(const struct core *core, int32_t service, struct stop_terms terms,
                       struct rule_trace *trace, struct decision *d);
+
+/* The same for the dependants that need this member. */
+bool order_is_blocked_on(const struct core *core, int32_t member, struct stop_terms terms,
+                         struct rule_trace *trace, struct decision *d);
 
 /* May the stop of this service be enforced in a move from its active member, for this reason? */
 bool order_is_urgent(const struct core *core, int32_t service, int32_t target, enum rule rule);

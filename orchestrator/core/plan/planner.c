@@ -124,7 +124,8 @@ static bool plan_members(const struct core *core, struct plan_step *step, int64_
 static bool is_calm(const struct core *core, const struct service *s, struct decision *d)
 {
     if (ledger_is_moving(s) || (d->rule != RULE_HEALTHY && d->rule != RULE_FAILBACK_MANUAL) ||
-        !move_remembers_failure(core, s) || !node_is_reached(core_node_of(core, s->active)))
+        !move_remembers_failure(core, s) || !node_is_reached(core_node_of(core, s->active)) ||
+        order_awaits_recheck(core, s, d))
         return false;
     int64_t due_ms = ledger_was_moved_by(s, RULE_ROLE_LEASE) ? order_retry_ms(core, s) : 0;
     if (due_ms > core->at_ms)

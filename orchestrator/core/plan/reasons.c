@@ -186,6 +186,22 @@ static bool has_failed(struct look *l)
     return l->is_own;
 }
 
+/* Its own checks need not notice that, as with a mount. */
+static bool has_lost_base(struct look *l)
+{
+    int32_t base = dependency_find_failed_base(l->core, l->s->active);
+    struct decision restart;
+    char why[LINE_SIZE];
+    if (base == NONE || look_find_other(l) == NONE)
+        return false;
+    plan_decide_restart(l->core, base, NULL, &restart);
+    rule_wake(l->d, restart.wake_ms);
+    text_format(why, sizeof(why), _("it requires %s, which does not work on %s"),
+                service_name(core_service(l->core, core_member(l->core, base)->service)),
+                look_node(l)->name);
+    return !restart.acts && !decide_is_general(restart.rule) && look_fail_over(l, why);
+}
+
 /* Rules 8 and 43: a last resort may not work at all, so it is left when the old holder does. */
 static bool is_unmeasured(struct look *l)
 {
@@ -322,6 +338,7 @@ const struct reason plan_reasons[] = {
     {RULE_REDEFINED, OF_PLACED, HOLDS_IN_PLACE, is_redefined},
     {RULE_MOVE, OF_PLACED, HOLDS_OF_FAILURE, is_read_only},
     {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, has_lost_role},
+    {RULE_MOVE, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_FAILURE, has_lost_base},
     {RULE_MOVE, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_FAILURE, has_failed},
     {RULE_BETTER_MEMBER, OF_PLACED, HOLDS_OF_TRIAL, is_unmeasured},
     {RULE_TOGETHER, OF_ABSENT_GROUP, HOLDS_OF_PLAN, reason_is_left_behind},

@@ -15,11 +15,9 @@ static struct missing find_missing(const struct core *core, int32_t member, stru
 {
     const struct member *m = core_member(core, member);
     int32_t active = core_service(core, m->service)->active;
-    if (core_service(core, m->service)->is_clone)
-        return order_find_missing(core, m->service, m->node, d);
-    if (active != member && active != NONE)
+    if (!core_service(core, m->service)->is_clone && active != member && active != NONE)
         return (struct missing){.service = NONE};
-    return order_find_missing(core, m->service, NONE, d);
+    return order_find_missing_without_group(core, m->service, m->node, d);
 }
 
 /* No restart is worth a node that answers. If it cannot be done, the service moves instead. */
@@ -30,9 +28,7 @@ static bool is_blocked(const struct core *core, int32_t member, struct stop_term
     terms.may_fence_lost = m->verdict == STATE_CRITICAL;
     terms.outage_ms = m->verdict == STATE_CRITICAL ? m->since_ms : 0;
     return !core_service(core, m->service)->is_observed &&
-           ((order_is_needed(core, member) &&
-             order_is_blocked(core, m->service, terms, trace, d)) ||
-            order_is_blocked_on(core, member, trace, d));
+           order_is_blocked_on(core, member, terms, trace, d);
 }
 
 bool plan_holds_restart(const struct core *core, int32_t member, bool is_requested,
@@ -44,13 +40,11 @@ bool plan_holds_restart(const struct core *core, int32_t member, bool is_request
         rule_decide(d, trace, RULE_REDEFINED, "it has to be stopped with its earlier definition");
         return true;
     }
-    /* What an instance of a clone lacks, those on other nodes may have. */
+    /* What one node lacks, the others may have. */
     if (missing.service != NONE)
         order_explain_missing(
             core, missing.service,
-            core_service(core, core_member(core, member)->service)->is_clone &&
-                    order_find_missing(core, core_member(core, member)->service, NONE, d).service ==
-                        NONE
+            order_find_missing(core, core_member(core, member)->service, NONE, d).service == NONE
                 ? RULE_ORDERED
                 : RULE_DEPENDENCY,
             trace, d);

@@ -56,3 +56,25 @@ int32_t tie_walk_next(struct tie_walk *walk)
     add_neighbours(walk, service);
     return service;
 }
+
+static bool reaches(const struct core *core, int32_t user, int32_t base)
+{
+    struct tie_walk walk;
+    int32_t i;
+    tie_walk_begin(&walk, core, user, WALK_DOWN);
+    while ((i = tie_walk_next(&walk)) != NONE && i != base)
+        continue;
+    return i != NONE;
+}
+
+int32_t tie_walk_find_first(const struct core *core, int32_t user, int32_t base)
+{
+    int32_t i = NONE;
+    while ((i = dependency_next(core, user, DEPENDENCY_REQUIRES, i)) != NONE)
+        if (i == base)
+            return base;
+    while ((i = dependency_next(core, user, DEPENDENCY_REQUIRES, i)) != NONE &&
+           !reaches(core, i, base))
+        continue;
+    return i;
+}

@@ -23,4 +23,8 @@ void tie_walk_add(struct tie_walk *walk, int32_t service);
 /* Returns NONE at the end. */
 int32_t tie_walk_next(struct tie_walk *walk);
 
+/* Returns the first service on a way down from `user` to `base`, which may be that itself, or NONE.
+ */
+int32_t tie_walk_find_first(const struct core *core, int32_t user, int32_t base);
+
 #endif

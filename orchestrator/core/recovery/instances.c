@@ -282,7 +282,9 @@ static bool awaits_dependant(const struct core *core, const struct member *m)
         return false;
     for (int32_t i = core_node(core, m->node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
-        if ((!is_being_probed(core, i) && !is_surplus(core, i)) || find_obstacle(core, i) != NULL)
+        bool is_left_over = core->rules >= RULES_PLANNER && ledger_needs_stop(core, i);
+        if ((!is_being_probed(core, i) && !is_surplus(core, i) && !is_left_over) ||
+            find_obstacle(core, i) != NULL)
             continue;
         for (int32_t s = NONE; (s = dependency_next(core, core_member(core, i)->service,
                                                     DEPENDENCY_REQUIRES, s)) != NONE;)

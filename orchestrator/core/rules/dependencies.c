@@ -70,6 +70,33 @@ int32_t dependency_member_on(const struct core *core, int32_t service, int32_t n
     return NONE;
 }
 
+bool dependency_is_local(const struct core *core, int32_t user, int32_t base)
+{
+    const struct service *u = core_service(core, user), *s = core_service(core, base);
+    return core->rules >= RULES_PLANNER && dependency_may_be_local(s) &&
+           (u->is_clone || (s->is_clone && service_has_stop(u)));
+}
+
+int32_t dependency_find_failed_base(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    for (int32_t i = NONE;
+         (i = dependency_next(core, m->service, DEPENDENCY_REQUIRES, i)) != NONE;) {
+        int32_t base = dependency_is_local(core, m->service, i)
+                           ? dependency_member_on(core, i, m->node)
+                           : NONE;
+        if (base == NONE)
+            continue;
+        const struct member *b = core_member(core, base);
+        if (b->verdict == STATE_CRITICAL && !ledger_is_busy(b) && !ledger_is_halting(core, base) &&
+            !ledger_is_unstarted(core, base))
+            return base;
+        if ((base = dependency_find_failed_base(core, base)) != NONE)
+            return base;
+    }
+    return NONE;
+}
+
 bool dependency_is_on(const struct core *core, int32_t service, int32_t node)
 {
     const struct service *s = core_service(core, service);

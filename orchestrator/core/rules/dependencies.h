@@ -36,6 +36,19 @@ bool dependency_is_apart(const struct core *core, int32_t a, int32_t b);
 /* The member of this service on this node, or NONE. */
 int32_t dependency_member_on(const struct core *core, int32_t service, int32_t node);
 
+/* No member of such a service differs from the others, so it means nothing which one is active. */
+static inline bool dependency_may_be_local(const struct service *s)
+{
+    return s->run == RUN_EVERYWHERE && !s->can_promote && s->vips == NONE;
+}
+
+/* Does an instance of `user` need only that of `base` on its own node? */
+bool dependency_is_local(const struct core *core, int32_t user, int32_t base);
+
+/* Returns such an instance beneath this member that has failed and is not being repaired, or NONE.
+ */
+int32_t dependency_find_failed_base(const struct core *core, int32_t member);
+
 /* Is it active on this node, or on its way there? */
 bool dependency_is_on(const struct core *core, int32_t service, int32_t node);
 

@@ -256,6 +256,11 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
         return false;
     if (ledger_instance_of(core, member)->is_halted)
         return refuse(reason, "it is stopped on %s", core_node_of(core, member)->name);
+    int32_t base = dependency_find_failed_base(core, member);
+    if (base != NONE)
+        return refuse(reason, "it requires %s, which does not work on %s",
+                      name_of(core, core_member(core, base)->service),
+                      core_node_of(core, member)->name);
     if (m->verdict <= STATE_WARNING && needs_result(core, member) &&
         probation_hides_result(core, m->checks) && !core_is_active(core, member))
         return refuse(reason, "a changed check has not passed on %s yet",

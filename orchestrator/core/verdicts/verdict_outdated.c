@@ -55,8 +55,8 @@ static bool may_hide(const struct core *core, int32_t parent)
     return false;
 }
 
-/* Has the target of this check come to another node by the last fact, or was it started anew; or
- * does it matter whether it failed as well? */
+/* Has the target of this check come to another node by the last fact, was it started again, or has
+ * its stop failed; or does it matter whether it failed as well? */
 static bool is_new_there(const struct core *core, const struct check *check)
 {
     if (check->scope == SCOPE_NODE)
@@ -71,6 +71,8 @@ static bool is_new_there(const struct core *core, const struct check *check)
     const struct service *s = core_service(core, m->service);
     return (ledger_awaited(s) == COMMAND_CONFIRM && s->target == check->target &&
             s->since_ms == core->at_ms) ||
+           (ledger_has_failed_stop(s) && s->active == check->target &&
+            core_service_more(core, s)->moved_ms == core->at_ms) ||
            (ledger_running(m) == COMMAND_CONFIRM &&
             m->wake_ms == core->at_ms + service_settings(s)->restart_grace_ms);
 }

@@ -1,5 +1,6 @@
 /* Which outage explains a failure. One that has ended still does until the failure has been checked
  * again, or each repair would look like many new problems. */
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/view/problem_links.h"
@@ -128,6 +129,20 @@ int32_t links_explain_by_node(const struct links *l, int32_t node, struct sympto
 
 /* ---------------------------------------------------------------- services */
 
+/* A start or restart that has failed is as good as a new result. */
+static bool has_failed_since(const struct core *core, int32_t service, int64_t since_ms)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        const struct member_more *more = core_member_more(core, m);
+        if (more->avoid_until_ms - AVOID_MS >= since_ms ||
+            (more->tries > 0 && more->restarts.at_ms[0] >= since_ms && !ledger_is_busy(m)))
+            return true;
+    }
+    return false;
+}
+
 int32_t links_explain_by_dependency(const struct links *l, int32_t service, struct symptom symptom)
 {
     const struct tie *ties = core_service_more(l->core, core_service(l->core, service))->ties;
@@ -140,7 +155,8 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
         bool is_down = view_service_fails(l->core, ties[t].other);
         if (is_down && !is_older(symptom, other->state_since_ms))
             return l->service[ties[t].other];
-        if (!is_down && awaits_check(l, symptom, other->back_ms))
+        if (!is_down && awaits_check(l, symptom, other->back_ms) &&
+            !has_failed_since(l->core, service, other->back_ms))
             about.service = ties[t].other;
     }
     if (about.service == NONE)

@@ -161,7 +161,9 @@ static void check_dependants(struct gen_judge *j, const struct gen_command *c,
                 gen_excuse(j, EXCEPTION_CLOSED_PORTS, instance->is_expired) ||
                 gen_excuse(j, EXCEPTION_LOST_CLONE,
                            !gen_is_exclusive(&j->w->in.services[dependant]) &&
-                               gen_is_recent(j, j->nodes[n].reached_ms, NOTICED_MS)))
+                               (gen_is_recent(j, j->nodes[n].reached_ms, NOTICED_MS) ||
+                                (breach == BREACH_START_UNDER &&
+                                 gen_has(j->records[dependant].failed_stops, n)))))
                 continue;
             text_format(details, sizeof(details), "%s %s by-%s", distance(j, dependant, c->service),
                         state, gen_verb_words[c->verb]);
