@@ -252,6 +252,8 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
     core->moves++;
     move_date(core, s); /* The next try has to wait. */
     verdict_ask(core, core_member(core, s->from)->checks, effects);
+    if (node_is_unreachable(core_node_of(core, s->from)))
+        probe_note_lost_demotion(core, s->from);
     return_to_origin(core, s);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,

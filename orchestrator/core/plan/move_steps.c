@@ -120,6 +120,12 @@ static bool has_recovered(const struct move *m)
            node_is_reached(core_node(m->core, origin->node));
 }
 
+static bool is_drain_over(const struct move *m)
+{
+    return m->goal.rule == RULE_DRAIN &&
+           node_standing(core_node_of(m->core, m->goal.origin)) == STANDING_USABLE;
+}
+
 static bool check_reason(struct move *m)
 {
     bool is_for_others = m->goal.rule == RULE_ORDERED &&
@@ -130,7 +136,8 @@ static bool check_reason(struct move *m)
     const struct member_more *origin =
         core_member_more(m->core, core_member(m->core, m->goal.origin));
     if (origin->avoid_until_ms > m->core->at_ms || origin->unconfirmed_stop_ms != 0 ||
-        !(is_for_others ? order_find_going(m->core, m->service).service == NONE : has_recovered(m)))
+        !(is_for_others ? order_find_going(m->core, m->service).service == NONE
+                        : has_recovered(m) || is_drain_over(m)))
         return false;
     rule_decide(m->d, NULL, m->goal.rule, "its reason has passed");
     return abandon(m);

@@ -122,13 +122,20 @@ static bool is_interrupted(const struct core *core, int32_t member)
 /* Does a spread service have enough members that work, without this one? */
 static bool has_enough(const struct core *core, const struct service *s, int32_t except)
 {
-    uint32_t count = dependency_count_working(core, s);
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++)
-        count -= core_member(core, i)->verdict <= STATE_WARNING &&
-                 (i == except || is_interrupted(core, i) || node_is_off(core_node_of(core, i)) ||
-                  (ledger_instance_of(core, i)->failed_halts > 0 &&
-                   node_is_unreachable(core_node_of(core, i))));
-    return count >= dependency_count_needed(core, s);
+    uint32_t count = dependency_count_working(core, s), unreached = 0;
+    bool stops_any = except != NONE;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++) {
+        const struct node *node = core_node_of(core, i);
+        bool is_out = i == except || is_interrupted(core, i) || node_is_off(node) ||
+                      (ledger_instance_of(core, i)->failed_halts > 0 && node_is_unreachable(node));
+        stops_any |= is_interrupted(core, i);
+        count -= core_member(core, i)->verdict <= STATE_WARNING && is_out;
+        unreached +=
+            core_member(core, i)->verdict <= STATE_WARNING && !is_out && node_is_unreachable(node);
+    }
+    /* The checks of a node that was just lost still pass, so none of those stands in for another.
+     */
+    return count - (s->is_clone && stops_any ? unreached : 0) >= dependency_count_needed(core, s);
 }
 
 bool order_is_needed(const struct core *core, int32_t member)
@@ -282,9 +289,10 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
     const struct replication *r = replication_of(core, m->service);
     if (!m->is_known)
         return core->leads_ms + PLACING_MS;
-    if (r != NULL && r->seen_ms < m->since_ms &&
-        r->promoted_ms < m->since_ms) /* It may have come back as a standby. */
-        return m->since_ms + r->interval_ms + r->position_timeout_ms;
+    int64_t back_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
+    if (r != NULL && r->seen_ms < back_ms &&
+        r->promoted_ms < back_ms) /* It may have come back as a standby. */
+        return back_ms + r->interval_ms + r->position_timeout_ms;
     if (booted_ms != 0 && (m->verdict == STATE_UNKNOWN ||
                            (m->since_ms < booted_ms &&
                             probe_of(core, member)->monitor != MONITOR_AGENT && r == NULL)))

@@ -164,7 +164,9 @@ static bool has_lost_role(struct look *l)
     /* The end of its lease would stop a member that has booted as a master. */
     if (role_lease_of(l->core, l->s) != NULL)
         l->wish.rule = RULE_ROLE_LEASE;
-    return look_want(l, l->s->active, _("its node has restarted"));
+    return look_want(l, l->s->active,
+                     ledger_has_failed_stop(l->s) ? _("it may have been demoted")
+                                                  : _("its node has restarted"));
 }
 
 /* A restart comes first, and what holds that may hold the move as well. */

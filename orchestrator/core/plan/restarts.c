@@ -113,8 +113,13 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
                            struct decision *d)
 {
     const struct member *m = core_member(core, member);
+    /* An instance may have answered for a moment before its command failed. */
+    bool is_from_before =
+        core_member_more(core, m)->is_restart_doubtful &&
+        m->since_ms < ledger_member_command(core, member).deadline_ms -
+                          service_settings(core_service(core, m->service))->restart_grace_ms;
     if (m->verdict <= STATE_WARNING &&
-        (is_late || !restart_has_old_verdict(core, m) ||
+        (is_late || (!restart_has_old_verdict(core, m) && !is_from_before) ||
          (m->rule == RULE_ORDERED && !core_member_more(core, m)->is_restart_doubtful &&
           !is_first_of_definition(core, member))))
         return ACTION_END_CURED;

@@ -412,6 +412,15 @@ bool probe_has_lost_role(const struct core *core, int32_t member)
            is_unwatched_master(core, member);
 }
 
+void probe_note_lost_demotion(struct core *core, int32_t member)
+{
+    if (!probe_applies(core, core_member(core, member)->service) ||
+        !is_unwatched_master(core, member))
+        return;
+    change(core, member)->instance = INSTANCE_ABSENT;
+    change(core, member)->monitor = MONITOR_NONE;
+}
+
 void probe_note_boot(struct core *core, int32_t node)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;

@@ -281,6 +281,24 @@ static uint32_t size_of_set(const struct core *core, int32_t head)
     return size;
 }
 
+/* No other member could be promoted next to it. Its followers can then ask for a move. */
+static bool already_leads(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct replication *r = replication_of(core, service);
+    return core->rules >= RULES_PLANNER && r != NULL &&
+           core_service(core, service)->active == NONE &&
+           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
+}
+
+/* It was running before Ephor has placed its service. */
+static bool is_found(const struct core *core, int32_t member)
+{
+    return core->rules >= RULES_PLANNER &&
+           core_service(core, core_member(core, member)->service)->active == NONE &&
+           (probe_of(core, member)->instance == INSTANCE_FOUND || already_leads(core, member));
+}
+
 bool fit_has_room(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
@@ -291,7 +309,8 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     uint32_t others = 0;
     for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node) {
         int32_t other = core_member(core, i)->service;
-        if (other == m->service || !dependency_is_on(core, other, m->node))
+        if (other == m->service || !(dependency_is_on(core, other, m->node) ||
+                                     (is_found(core, i) && !is_found(core, member))))
             continue;
         if (dependency_is_apart(core, m->service, other))
             return refuse(reason, "it must be apart from %s, which is active on %s",
@@ -333,16 +352,6 @@ static bool can_come_along(const struct core *core, int32_t head_member, char *r
                       core_node(core, m->node)->name, why);
     }
     return true;
-}
-
-/* No other member could be promoted next to it. Its followers can then ask for a move. */
-static bool already_leads(const struct core *core, int32_t member)
-{
-    int32_t service = core_member(core, member)->service;
-    const struct replication *r = replication_of(core, service);
-    return core->rules >= RULES_PLANNER && r != NULL &&
-           core_service(core, service)->active == NONE &&
-           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
 }
 
 bool core_is_fit(const struct core *core, int32_t member, char *reason)
