@@ -49,7 +49,9 @@ TEST(a_failed_stop_ends_a_drain_and_the_others_start_again, .rows = 2)
     stack_open((struct stack){.is_group = true, .has_fences = _i});
     failing = "stop app n1, ";
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    expect(STOPS "start web n1, ");
+    expect(STOPS);
+    bench_wait(&b, 2000); /* The checks of app run again. */
+    expect("start web n1, ");
     expect_all_on(0);
     ck_assert_int_eq(service(FILES)->rule, RULE_STOP_FAILED);
     failing = "";

@@ -302,6 +302,16 @@ static void open_chain(void)
     open_settled();
 }
 
+enum { RECHECK_S = 2 };
+
+/* After a failed stop, the dependants start when its checks have had time to run again. */
+static void resume_after_failed_stop(void)
+{
+    carry_out();
+    bench_wait(&b, RECHECK_S * 1000);
+    carry_out();
+}
+
 TEST(a_group_stays_if_a_follower_cannot_be_stopped_for_a_planned_move, .rows = 2)
 {
     open_chain();
@@ -312,7 +322,7 @@ TEST(a_group_stays_if_a_follower_cannot_be_stopped_for_a_planned_move, .rows = 2
     }
     bench_end(&b, ORDER_STOP, "n1", RESULT_FAILED);
     ck_assert_int_eq(service(FILES)->phase, PHASE_STEADY);
-    carry_out();
+    resume_after_failed_stop();
     for (int32_t i = 0; i < 3; i++)
         ck_assert_str_eq(place(i), "n1");
     ck_assert(core_is_fit(b.core, service(DB)->member_first + 1, NULL));
@@ -329,12 +339,12 @@ TEST(a_planned_move_waits_for_the_stops_of_a_whole_chain)
     bench_wait(&b, stop_ms);
     ck_assert_int_eq(service(DB)->phase, PHASE_CLEARING);
     bench_wait(&b, ORDER_SLACK_MS);
-    carry_out();
+    resume_after_failed_stop();
     for (int32_t i = 0; i < 3; i++)
         ck_assert_str_eq(place(i), "n1");
 }
 
-/* Returns the seconds until the next failback begins, which the stop of files then cancels. */
+/* Returns the seconds from the last failback to the next, which the stop of files then cancels. */
 static int cancel_next_failback(void)
 {
     int seconds = 0;
@@ -342,10 +352,10 @@ static int cancel_next_failback(void)
         bench_wait(&b, 1000);
     ck_assert_int_eq(service(DB)->cause, RULE_FAILBACK);
     unstoppable = FILES;
-    carry_out();
+    resume_after_failed_stop();
     unstoppable = NONE;
     ck_assert_str_eq(place(WEB), "n2");
-    return seconds;
+    return RECHECK_S + seconds;
 }
 
 TEST(a_cancelled_failback_is_repeated_ever_later_and_delays_no_failover)

@@ -252,8 +252,6 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
     core->moves++;
     move_date(core, s); /* The next try has to wait. */
     verdict_ask(core, core_member(core, s->from)->checks, effects);
-    if (node_is_unreachable(core_node_of(core, s->from)))
-        probe_note_lost_demotion(core, s->from);
     return_to_origin(core, s);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
@@ -553,6 +551,8 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                f->outcome.result == RESULT_UNKNOWN) {
         move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
+        if (f->outcome.result == RESULT_UNKNOWN)
+            probe_note_lost_demotion(core, s->from);
         note_failed_stop(core, s);
     } else if (is_done) {
         await_vips(core, s);

@@ -291,6 +291,7 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
         return core->leads_ms + PLACING_MS;
     int64_t back_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
     if (r != NULL && r->seen_ms < back_ms &&
+        core->at_ms < back_ms + r->interval_ms + r->position_timeout_ms &&
         r->promoted_ms < back_ms) /* It may have come back as a standby. */
         return back_ms + r->interval_ms + r->position_timeout_ms;
     if (booted_ms != 0 && (m->verdict == STATE_UNKNOWN ||

@@ -161,6 +161,7 @@ static bool has_lost_role(struct look *l)
 {
     if (!works(l) || !probe_has_lost_role(l->core, l->s->active) || !node_is_reached(look_node(l)))
         return false;
+    l->wish.holds &= ~(unsigned)HOLD_FAILED_STOP;
     /* The end of its lease would stop a member that has booted as a master. */
     if (role_lease_of(l->core, l->s) != NULL)
         l->wish.rule = RULE_ROLE_LEASE;

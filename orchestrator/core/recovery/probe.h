@@ -45,7 +45,7 @@ void probe_note_address(struct core *core, int32_t member, bool has_address);
 /* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f);
 void probe_note_boot(struct core *core, int32_t node);
-/* Its node was lost during its demotion, so it may come back as a standby, as after a boot. */
+/* Its demotion got no answer, so it may be a standby now, as after a boot. */
 void probe_note_lost_demotion(struct core *core, int32_t member);
 
 /* Is it still to be seen whether a member with has_booted runs? */
