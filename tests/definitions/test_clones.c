@@ -144,6 +144,16 @@ TEST(maintenance_moves_the_role_and_stops_no_instance)
     EXPECT("demote db n1, promote db n2, ");
 }
 
+TEST(a_role_that_made_way_for_a_drain_does_not_return_to_that_node)
+{
+    cluster_start(SERVICE("mount", ON_2 AGENT(1)) PROMOTABLE(1));
+    cluster_set_fault("start db n2", FAULT_HANGS);
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    ck_assert_ptr_null(strstr(cluster_run(8000), "promote"));
+    cluster_set_fault("", FAULT_NONE);
+    EXPECT("start db n2, promote db n2, ");
+}
+
 TEST(a_service_that_runs_once_is_interrupted_once_by_a_roll)
 {
     cluster_start(MOUNT(1) WEB SERVICE("job", ON_2 AGENT(1) REQUIRES("web")));

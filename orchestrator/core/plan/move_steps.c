@@ -317,9 +317,10 @@ static bool avoid_drained_node(struct move *m)
 {
     const struct node *node = core_node_of(m->core, m->goal.member);
     if (m->goal.rule != RULE_ORDERED || m->follows || !node->in_maintenance ||
-        replication_of(m->core, m->service) != NULL ||
-        fit_best(m->core, m->service, m->goal.member) == NONE)
+        replication_of(m->core, m->service) != NULL)
         return false;
+    if (fit_best(m->core, m->service, m->goal.member) == NONE)
+        return reasons_await_instances(m->core, m->service, NULL, m->d) && wait_for_others(m);
     rule_decide(m->d, NULL, RULE_DRAIN, "%s is in maintenance", node->name);
     return abandon(m);
 }

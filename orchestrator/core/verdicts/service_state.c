@@ -6,6 +6,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
@@ -116,7 +117,8 @@ enum state service_state_judge(const struct core *core, int32_t service)
         return is_unexplored(core, service) ? STATE_UNKNOWN : STATE_CRITICAL;
     if (core->rules >= RULES_PLANNER &&
         (ledger_has_failed_start(s) ||
-         (!ledger_is_moving(s) && probe_has_lost_role(core, s->active))))
+         (!ledger_is_moving(s) &&
+          (probe_has_lost_role(core, s->active) || role_lease_has_expired(core, s->active)))))
         return STATE_CRITICAL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (s->run == RUN_EVERYWHERE && election_member_state(core, i) == STATE_CRITICAL)
