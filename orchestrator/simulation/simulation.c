@@ -38,8 +38,10 @@ void simulation_report(struct simulation *p, int32_t check, enum state state, en
                                     .state = state,
                                     .text = state == STATE_OK ? "it works" : "it fails",
                                     .cause = cause};
-    /* Controllers that stand by are asked as soon as another one reports a failure. */
-    bool is_quiet = distribution_is_quiet(core, core_check(core, check));
+    /* Controllers that stand by are asked as soon as another one reports a failure. A check that
+     * has not had its first turn runs after a start. */
+    bool is_quiet = distribution_is_quiet(core, core_check(core, check)) ||
+                    (state == STATE_OK && !core_check(core, check)->is_known);
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         if (core_opinion(core, core_check(core, check), seat)->is_known ||
             (is_quiet && core_sees(core, seat)))

@@ -212,6 +212,16 @@ TEST(it_leaves_and_avoids_a_node_whose_mount_stays_down, .rows = 2)
     EXPECT("");
 }
 
+TEST(a_group_leaves_the_node_whose_mount_a_follower_lacks)
+{
+    cluster_start(MOUNT(1) SERVICE("disk", ON_2 AGENT(1))
+                      SERVICE("job", ON_2 AGENT(1) "together = \"disk\"; " REQUIRES("mount")));
+    cluster_set_fault("restart mount n1", FAULT_FAILS);
+    cluster_crash("mount", "n1");
+    cluster_run(45000);
+    EXPECT_RUNNING("disk n2, job n2, mount n2, ");
+}
+
 TEST(its_failed_stop_keeps_only_the_instance_on_its_node)
 {
     start_job_on_n2(MOUNT(1) JOB);

@@ -59,6 +59,20 @@ TEST(a_failed_stop_ends_a_drain_and_the_others_start_again, .rows = 2)
     expect(STOPS "stop files n1, " STARTS_ON("n2"));
 }
 
+TEST(an_outage_turns_a_stuck_drain_into_a_failover, .rows = 2)
+{
+    stack_open((struct stack){.is_group = true, .has_fences = true});
+    failing = _i ? "stop files n1, " : "stop app n1, ";
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    stack_carry_out();
+    bench_wait(&b, 2000);
+    stack_carry_out();
+    ck_assert_int_eq(service(FILES)->verdict, STATE_WARNING);
+    break_files();
+    ck_assert_ptr_nonnull(strstr(stack_carry_out(), "fence"));
+    expect_all_on(1);
+}
+
 TEST(a_failed_stop_holds_a_failover_without_a_fence_device)
 {
     stack_open((struct stack){.is_group = true});

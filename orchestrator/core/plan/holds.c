@@ -29,11 +29,13 @@ static int32_t old_node(const struct wish *w)
     return w->vip != NULL ? w->vip->holder : core_member(w->core, service_of(w)->active)->node;
 }
 
-/* A new step beneath the service asks for a new stop, and a lost node can be ended otherwise. */
+/* A new step beneath the service asks for a new stop, a lost node can be ended otherwise, and a
+ * failover may enforce the stop that a planned move could not. */
 static bool has_failed_stop(struct wish *w)
 {
     const struct service *s = service_of(w);
     const struct node *node = core_node(w->core, old_node(w));
+    char wait[32];
     if (!ledger_has_failed_stop(s) || node_is_off(node) ||
         ledger_instance_of(w->core, s->active)->is_declared ||
         order_find_going(w->core, w->service).index >= ledger_move_command(s).id)
@@ -41,7 +43,10 @@ static bool has_failed_stop(struct wish *w)
     if (node_is_unreachable(node) &&
         (fence_can(w->core, old_node(w)) || isolation_is_possible(w->core, s->active, w->d)))
         return false;
-    if (node_is_reached(node) && w->core->at_ms >= order_retry_ms(w->core, s))
+    bool may_enforce = cause_urgency(w->rule) == MOVE_FAILURE &&
+                       ledger_goal(s).urgency != MOVE_FAILURE && w->target != s->active &&
+                       fence_can(w->core, old_node(w));
+    if (node_is_reached(node) && (may_enforce || w->core->at_ms >= order_retry_ms(w->core, s)))
         return false;
     if (node_is_reached(node))
         rule_wake(w->d, order_retry_ms(w->core, s));
@@ -49,6 +54,11 @@ static bool has_failed_stop(struct wish *w)
         rule_decide(w->d, w->trace, RULE_STOP_FAILED,
                     "it may still run on %s: repair its stop command, then repeat 'ephorctl stop'",
                     node->name);
+    else if (s->has_users && node_is_reached(node)) /* They run on it again. */
+        rule_decide(w->d, w->trace, RULE_STOP_FAILED,
+                    "its stop on %s has failed: repair that command; the next try is in %s",
+                    node->name,
+                    rule_time_left(w->core, w->trace, order_retry_ms(w->core, s), wait));
     else
         rule_decide(w->d, w->trace, RULE_STOP_FAILED,
                     "it may still run on %s: stop it there, then 'ephorctl failover %s --to NODE'",

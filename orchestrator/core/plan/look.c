@@ -2,7 +2,9 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/plan/next_step.h"
 #include "orchestrator/core/replication/promotion.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/sites.h"
@@ -52,4 +54,18 @@ bool look_fail_over(struct look *l, const char *why)
         text_format(l->why, sizeof(l->why), _("%s, which belongs with it, is down, because %s"),
                     service_name(l->s), why);
     return true;
+}
+
+bool look_lacks_base(const struct look *l, int32_t member, char why[TEXT_SIZE])
+{
+    int32_t base = dependency_find_failed_base(l->core, member);
+    struct decision restart;
+    if (base == NONE)
+        return false;
+    plan_decide_restart(l->core, base, NULL, &restart);
+    rule_wake(l->d, restart.wake_ms);
+    text_format(why, TEXT_SIZE, _("it requires %s, which does not work on %s"),
+                service_name(core_service(l->core, core_member(l->core, base)->service)),
+                core_node_of(l->core, member)->name);
+    return !restart.acts && !decide_is_general(restart.rule);
 }

@@ -38,4 +38,7 @@ int32_t look_find_other(const struct look *l);
 bool look_want(struct look *l, int32_t target, const char *why);
 bool look_fail_over(struct look *l, const char *why);
 
+/* Has an instance of a clone that this member needs failed, with no restart to come? */
+bool look_lacks_base(const struct look *l, int32_t member, char why[TEXT_SIZE]);
+
 #endif

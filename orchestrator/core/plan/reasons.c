@@ -130,6 +130,20 @@ static bool is_halted(struct look *l)
            look_want(l, look_find_other(l), _("its instance is stopped there"));
 }
 
+/* Only a failover may enforce a stop. */
+static bool is_down_and_stuck(const struct look *l)
+{
+    bool is_down = false, is_stuck = false;
+    for (int32_t i = l->service; i != NONE; i = dependency_next_of_group(l->core, l->service, i)) {
+        const struct service *s = core_service(l->core, i);
+        if (s->active == NONE || ledger_is_moving(s))
+            continue;
+        is_down |= core_member(l->core, s->active)->verdict == STATE_CRITICAL;
+        is_stuck |= core_member_more(l->core, core_member(l->core, s->active))->failed_stops > 0;
+    }
+    return is_down && is_stuck;
+}
+
 static bool is_drained(struct look *l)
 {
     bool is_leaving = shutdown_drains(l->core, look_node(l));
@@ -138,6 +152,7 @@ static bool is_drained(struct look *l)
         return false;
     }
     l->wish.holds |= is_leaving ? HOLD_ANSWER : 0;
+    l->wish.rule = is_down_and_stuck(l) ? RULE_MOVE : RULE_DRAIN;
     return look_want(l, look_find_other(l),
                      is_leaving ? _("its node is shutting down") : _("its node is in maintenance"));
 }
@@ -192,17 +207,9 @@ static bool has_failed(struct look *l)
 /* Its own checks need not notice that, as with a mount. */
 static bool has_lost_base(struct look *l)
 {
-    int32_t base = dependency_find_failed_base(l->core, l->s->active);
-    struct decision restart;
-    char why[LINE_SIZE];
-    if (base == NONE || look_find_other(l) == NONE)
-        return false;
-    plan_decide_restart(l->core, base, NULL, &restart);
-    rule_wake(l->d, restart.wake_ms);
-    text_format(why, sizeof(why), _("it requires %s, which does not work on %s"),
-                service_name(core_service(l->core, core_member(l->core, base)->service)),
-                look_node(l)->name);
-    return !restart.acts && !decide_is_general(restart.rule) && look_fail_over(l, why);
+    char why[TEXT_SIZE];
+    return look_lacks_base(l, l->s->active, why) && look_find_other(l) != NONE &&
+           look_fail_over(l, why);
 }
 
 /* Rules 8 and 43: a last resort may not work at all, so it is left when the old holder does. */

@@ -77,7 +77,7 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
         !decide_can_restart(l->core, place))
         return verdict_explain_member(l->core, place, text);
-    return fit_has_room(l->core, place, text) ? NULL : text;
+    return look_lacks_base(l, place, text) || !fit_has_room(l->core, place, text) ? text : NULL;
 }
 
 /* One that serves elsewhere meanwhile makes that a planned move. A node on which the group has just

@@ -417,6 +417,12 @@ enum state instances_problem(const struct core *core, int32_t service, char text
     const struct service *s = core_service(core, service);
     enum state state = STATE_OK;
     struct decision d;
+    if (core->rules >= RULES_PLANNER && s->rule == RULE_STOP_FAILED && s->active != NONE &&
+        !s->is_stopped && node_is_reached(core_node_of(core, s->active))) {
+        text_format(text, LINE_SIZE, _("it cannot leave %s, because a stop has failed"),
+                    core_node_of(core, s->active)->name);
+        state = STATE_WARNING;
+    }
     if (s->active == NONE || !probe_applies(core, service))
         return state;
     if (s->is_observed && needs_choice(core, s, NULL, &d)) {

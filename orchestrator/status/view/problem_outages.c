@@ -129,8 +129,8 @@ int32_t links_explain_by_node(const struct links *l, int32_t node, struct sympto
 
 /* ---------------------------------------------------------------- services */
 
-/* A start or restart that has failed is as good as a new result. */
-static bool has_failed_since(const struct core *core, int32_t service, int64_t since_ms)
+/* A recovery, or a start or restart that has failed, is as good as a new result. */
+static bool was_seen_since(const struct core *core, int32_t service, int64_t since_ms)
 {
     const struct service *s = core_service(core, service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -140,7 +140,7 @@ static bool has_failed_since(const struct core *core, int32_t service, int64_t s
             (more->tries > 0 && more->restarts.at_ms[0] >= since_ms && !ledger_is_busy(m)))
             return true;
     }
-    return false;
+    return s->back_ms > since_ms;
 }
 
 int32_t links_explain_by_dependency(const struct links *l, int32_t service, struct symptom symptom)
@@ -156,7 +156,7 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
         if (is_down && !is_older(symptom, other->state_since_ms))
             return l->service[ties[t].other];
         if (!is_down && awaits_check(l, symptom, other->back_ms) &&
-            !has_failed_since(l->core, service, other->back_ms))
+            !was_seen_since(l->core, service, other->back_ms))
             about.service = ties[t].other;
     }
     if (about.service == NONE)
