@@ -430,7 +430,7 @@ def a_restart_stops_what_requires_it_first(lab):
     await_steady(["start db", "start app", *cycle])
     lab.cluster.leader().ctl("pause", "--yes")
     forecast = lab.cluster.leader().ctl("restart", "db", "--yes").stdout
-    claim("app: stop it on n1" in forecast and "app: is active on n1" in forecast, forecast)
+    claim("app: stop on n1: done" in forecast and "app: is active on n1" in forecast, forecast)
     await_steady(["start db", "start app", *cycle, *cycle])
 
 
