@@ -141,7 +141,8 @@ static bool is_down_and_stuck(const struct look *l)
         is_down |= core_member(l->core, s->active)->verdict == STATE_CRITICAL;
         is_stuck |= core_member_more(l->core, core_member(l->core, s->active))->failed_stops > 0;
     }
-    return is_down && is_stuck;
+    return is_down && is_stuck &&
+           !move_limits_has_none_left(l->core, l->s, NULL, &(struct decision){.wake_ms = NEVER_MS});
 }
 
 static bool is_drained(struct look *l)
