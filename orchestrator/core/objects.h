@@ -320,7 +320,7 @@ struct member_probe {
 struct member_instance {   /* What else the ledger knows of the instance on a member. */
     uint64_t former_index; /* It was started under this policy, whose definition was another. */
     int64_t booted_ms;     /* Its node has booted then, and Ephor has not started it since. */
-    int64_t halt_again_ms; /* Its stop as a clone has failed, and is not repeated until then. */
+    int64_t halt_again_ms; /* Its stop as a clone ended then, or is not repeated until then. */
     uint8_t failed_halts;  /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;        /* It is part of a clone, and Ephor has stopped it. */
     bool was_launched;     /* Ephor has ordered its start since the boot. */

@@ -326,6 +326,11 @@ void cluster_crash(const char *service, const char *node)
             i->runs = i->is_promoted = false;
 }
 
+void cluster_start_by_hand(const char *service, const char *node)
+{
+    find_instance(service, node[1] - '1', 1)->runs = true;
+}
+
 void cluster_power_off(const char *node)
 {
     cluster_crash(NULL, node);

@@ -53,6 +53,7 @@ void cluster_set_fault(const char *command, enum fault fault);
 void cluster_set_interval(int64_t ms);
 
 void cluster_crash(const char *service, const char *node);
+void cluster_start_by_hand(const char *service, const char *node);
 void cluster_power_off(const char *node);
 void cluster_power_on(const char *node);
 void cluster_cut(const char *node, bool is_cut);

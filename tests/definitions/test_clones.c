@@ -382,6 +382,41 @@ TEST(a_request_stops_and_starts_them_in_order)
     EXPECT("start mount n1, start mount n2, start web n1, start web n2, ");
 }
 
+TEST(instances_that_are_started_by_hand_are_stopped_again_but_not_in_a_loop)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    cluster_run(45000);
+    for (int i = 0; i < 4; i++) {
+        cluster_start_by_hand("mount", "n2");
+        cluster_start_by_hand("web", "n2");
+        ck_assert_str_eq(cluster_run(10000), i < 3 ? "stop web n2, stop mount n2, " : "");
+    }
+    ck_assert_str_eq(cluster_run(60000), "stop web n2, stop mount n2, ");
+}
+
+TEST(a_move_starts_a_service_after_the_one_that_it_comes_after)
+{
+    cluster_start(SERVICE("app", ON_2 AGENT(1) "after = [ \"db\" ]; ")
+                      SERVICE("db", ON_2 AGENT(1)));
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    EXPECT("stop app n1, stop db n1, start db n2, start app n2, ");
+}
+
+#define GROUP(more) \
+    SERVICE("disk", ON_2 AGENT(1)) SERVICE("job", ON_2 AGENT(1) "together = \"disk\"; " more)
+
+TEST(a_new_tie_of_a_follower_moves_its_group_apart)
+{
+    cluster_start(SERVICE("db", ON_2 AGENT(1)) GROUP(""));
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n2");
+    cluster_run(45000);
+    cluster_ask(EPHOR__VERB__MAINTENANCE_OFF, "", "n2");
+    cluster_apply(SERVICE("db", ON_2 AGENT(1)) GROUP("apart = [ \"db\" ]; "));
+    cluster_run(45000);
+    EXPECT_RUNNING("db n1, disk n2, job n2, ");
+}
+
 TEST(a_request_demotes_first)
 {
     cluster_start(MOUNT(1) PROMOTABLE(1));

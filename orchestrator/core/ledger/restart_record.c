@@ -22,7 +22,7 @@
 #include <string.h>
 
 /* Each try to stop an instance of a clone interrupts the services that require it. */
-enum { HALT_AGAIN_MS = 60000 };
+enum { HALT_AGAIN_MS = 60000, QUICK_HALTS_MAX = 3, LATE_RESULT_MS = 1000 };
 
 void restart_set_step(struct core *core, struct member *m, enum step step, int64_t limit_ms)
 {
@@ -129,7 +129,7 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
     restart_set_step(core, m, STEP_IDLE, 0);
     m->rule = RULE_ORDERED;
     if (is_done) {
-        *instance = (struct member_instance){.is_halted = true};
+        *instance = (struct member_instance){.is_halted = true, .halt_again_ms = core->at_ms};
         m->has_worked = false;
         probe_note_halt(core, member);
         common_cause_changed(core, member, fall_ms);
@@ -140,6 +140,25 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
         core->at_ms + (delay_ms < STOP_AGAIN_MAX_MS ? delay_ms : STOP_AGAIN_MAX_MS);
     if (instance->failed_halts < FAILED_STOPS_MAX)
         instance->failed_halts++;
+}
+
+/* A person or a boot has started it again. What keeps doing so is not fought at the pace of the
+ * checks. A result from just after the stop may have been on its way. */
+static bool note_own_start(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    char name[ID_SIZE];
+    if (!ledger_instance_of(core, member)->is_halted || m->verdict > STATE_WARNING ||
+        m->since_ms < ledger_instance_of(core, member)->halt_again_ms + LATE_RESULT_MS)
+        return false;
+    struct member_more *more = core_change_member(core, m);
+    if (budget_used(&more->probe.stops, core->at_ms, STOP_AGAIN_MAX_MS) >= QUICK_HALTS_MAX)
+        more->instance.halt_again_ms = core->at_ms + HALT_AGAIN_MS;
+    budget_spend(&more->probe.stops, core->at_ms);
+    more->instance.is_halted = false;
+    journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, journal_member(core, member, name),
+                "runs, although Ephor has not started it");
+    return true;
 }
 
 static bool review_halt(struct core *core, int32_t member, struct effects *effects)
@@ -228,7 +247,8 @@ bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct 
         return rejoin_advance(core, member, effects);
     if (m->step != STEP_IDLE)
         return false;
-    if ((instances_prepare_stop(core, member) &&
+    if (note_own_start(core, member, effects) ||
+        (instances_prepare_stop(core, member) &&
          unconfirmed_stop_begin(core, member, wake_ms, effects)) ||
         detach_begin(core, member, effects) || rejoin_begin(core, member, wake_ms, effects))
         return true;

@@ -26,6 +26,8 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
+enum { EARLIER_MS = 60000 };
+
 struct move {
     const struct core *core;
     int32_t service;
@@ -298,6 +300,24 @@ static bool await_base(struct move *m)
     return ledger_is_waiting(m->s) && !command_limit_has_room(m->core, node, NULL, m->d);
 }
 
+/* `after` is only a preference, and the other service may itself wait for this one. */
+static bool await_earlier(struct move *m)
+{
+    /* The steps after this one must not begin the wait again. */
+    bool is_next = m->command.kind == COMMAND_RELEASE || ledger_is_waiting(m->s);
+    int32_t earlier =
+        is_next && service_has_start(m->s) ? order_find_earlier(m->core, m->service) : NONE;
+    if (earlier == NONE || dependency_head(m->core, earlier) == m->service)
+        return false;
+    int64_t end_ms = m->goal.since_ms + EARLIER_MS;
+    if (ledger_is_waiting(m->s) && m->core->at_ms >= end_ms)
+        return false;
+    rule_wake(m->d, end_ms);
+    rule_decide(m->d, NULL, RULE_ORDERED, "%s is started first",
+                service_name(core_service(m->core, earlier)));
+    return wait_for_others(m);
+}
+
 /* A promotion needs an instance that runs, with the active definition if that is possible. */
 static bool await_instance(struct move *m)
 {
@@ -337,7 +357,8 @@ static bool clear_for_start(struct move *m)
 {
     int32_t user = m->s->has_users ? order_find_active_user(m->core, m->service) : NONE;
     bool is_unnoticed = user != NONE && order_takes_over(m->core, m->s) &&
-                        !ledger_is_moving(core_service(m->core, user));
+                        ledger_progress(core_service(m->core, user)) >= GOAL_BETWEEN &&
+                        !ledger_has_failed_stop(core_service(m->core, user));
     if (!service_has_start(m->s) || is_unnoticed || !await_users(m))
         return false;
     if (m->action == ACTION_NONE)
@@ -432,6 +453,7 @@ static const struct {
     {AT(BETWEEN), release},
     {AT(BETWEEN), await_rivals},
     {AT(BETWEEN), await_base},
+    {AT(BETWEEN), await_earlier},
     {AT(BETWEEN), await_instance},
     {AT(BETWEEN), avoid_drained_node},
     {AT(BETWEEN), compare},

@@ -514,8 +514,9 @@ static bool explain_unreachable(const struct service *s, const struct node *node
 {
     rule_decide(d, trace, RULE_STOP_FAILED,
                 "%s has to stop first, but %s is unreachable; if that is off, run 'ephorctl "
-                "fence %s --done'",
-                service_name(s), node->name, node->name);
+                "fence %s%s'",
+                service_name(s), node->name, node->name,
+                node->fence_timeout_ms > 0 ? "" : " --done");
     return true;
 }
 
@@ -599,7 +600,9 @@ bool order_is_blocked(const struct core *core, int32_t service, struct stop_term
     tie_walk_begin(&walk, core, service, WALK_UP);
     for (int32_t i = NONE;
          terms.with_group && (i = dependency_next_follower(core, service, i)) != NONE;)
-        tie_walk_add(&walk, i);
+        if (is_stuck(core, i, service, terms, trace, d) ||
+            order_is_blocked(core, i, terms, trace, d))
+            return true;
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
         if (is_blocked_by(core, i, service, NEEDS_WHOLE, terms, trace, d))
             return true;

@@ -354,7 +354,7 @@ const struct reason plan_reasons[] = {
     {RULE_BETTER_MEMBER, OF_PLACED, HOLDS_OF_TRIAL, is_unmeasured},
     {RULE_TOGETHER, OF_ABSENT_GROUP, HOLDS_OF_PLAN, reason_is_left_behind},
     {RULE_MOVE, OF_ABSENT_GROUP, HOLDS_OF_FAILURE, reason_is_stranded},
-    {RULE_TOGETHER, OF_HEAD, HOLDS_OF_PLAN, reason_is_not_apart},
+    {RULE_TOGETHER, OF_HEAD | OF_NEAR_GROUP, HOLDS_OF_PLAN, reason_is_not_apart},
     {RULE_DENIED, OF_HEAD | OF_NEAR_GROUP, HOLDS_OF_FAILURE, is_denied},
     {RULE_UNANNOUNCED, OF_HEAD | OF_NEAR_GROUP, HOLDS_OF_TRIAL, is_unannounced},
     {RULE_ADDRESS_CHECK, OF_HEAD, HOLDS_OF_TRIAL, fails_address_check},

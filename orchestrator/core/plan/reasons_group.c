@@ -119,6 +119,7 @@ bool reason_is_not_apart(struct look *l)
     for (int32_t i = NONE;
          (i = dependency_next(l->core, l->service, DEPENDENCY_APART, i)) != NONE;) {
         if (ledger_is_moving(core_service(l->core, i)) ||
+            order_place_of_group(l->core, i) != core_service(l->core, i)->active ||
             !dependency_is_on(l->core, i, look_active(l)->node) || look_find_other(l) == NONE)
             continue;
         text_format(why, sizeof(why), _("%s is active on this node, and both must be apart"),

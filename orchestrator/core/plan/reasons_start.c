@@ -81,8 +81,9 @@ bool reason_has_no_place(struct look *l)
          i < l->s->member_first + l->s->member_count && l->core->at_ms < end_ms; i++) {
         const struct member *m = core_member(l->core, i);
         const struct node *node = core_node(l->core, m->node);
-        bool is_pending = !m->is_known || (verdict_needs_reach(l->core, l->s) &&
-                                           node_standing(node) == STANDING_SILENT);
+        bool is_pending =
+            !m->is_known || (l->s->is_clone && ledger_is_busy(m) && m->rule == RULE_ORDERED) ||
+            (verdict_needs_reach(l->core, l->s) && node_standing(node) == STANDING_SILENT);
         if (!is_pending || (best != NONE && m->priority <= core_member(l->core, best)->priority))
             continue;
         rule_wake(l->d, end_ms);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-void tie_walk_add(struct tie_walk *walk, int32_t service)
+static void add(struct tie_walk *walk, int32_t service)
 {
     uint64_t bit = UINT64_C(1) << (service % 64);
     if (walk->words == 0) { /* Most services have no ties, and never get here. */
@@ -32,7 +32,7 @@ static int32_t next_neighbour(const struct tie_walk *walk, int32_t service, int3
 static void add_neighbours(struct tie_walk *walk, int32_t service)
 {
     for (int32_t i = NONE; (i = next_neighbour(walk, service, i)) != NONE;)
-        tie_walk_add(walk, i);
+        add(walk, i);
 }
 
 void tie_walk_begin(struct tie_walk *walk, const struct core *core, int32_t service,

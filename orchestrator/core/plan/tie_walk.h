@@ -18,7 +18,6 @@ struct tie_walk {
 
 void tie_walk_begin(struct tie_walk *walk, const struct core *core, int32_t service,
                     enum walk_direction direction);
-void tie_walk_add(struct tie_walk *walk, int32_t service);
 
 /* Returns NONE at the end. */
 int32_t tie_walk_next(struct tie_walk *walk);

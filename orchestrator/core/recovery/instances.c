@@ -419,7 +419,7 @@ enum state instances_problem(const struct core *core, int32_t service, char text
     struct decision d;
     if (core->rules >= RULES_PLANNER && s->rule == RULE_STOP_FAILED && s->active != NONE &&
         !s->is_stopped && node_is_reached(core_node_of(core, s->active))) {
-        text_format(text, LINE_SIZE, _("it cannot leave %s, because a stop has failed"),
+        text_format(text, LINE_SIZE, _("it cannot leave %s, because a stop is not confirmed"),
                     core_node_of(core, s->active)->name);
         state = STATE_WARNING;
     }
