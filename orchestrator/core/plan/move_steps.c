@@ -357,8 +357,7 @@ static bool clear_for_start(struct move *m)
 {
     int32_t user = m->s->has_users ? order_find_active_user(m->core, m->service) : NONE;
     bool is_unnoticed = user != NONE && order_takes_over(m->core, m->s) &&
-                        ledger_progress(core_service(m->core, user)) >= GOAL_BETWEEN &&
-                        !ledger_has_failed_stop(core_service(m->core, user));
+                        ledger_progress(core_service(m->core, user)) >= GOAL_BETWEEN;
     if (!service_has_start(m->s) || is_unnoticed || !await_users(m))
         return false;
     if (m->action == ACTION_NONE)

@@ -159,7 +159,7 @@ static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
     return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
 }
 
-/* Only a position or a monitor can tell that it lacks that role. */
+/* Unless Ephor has demoted it, only a position or a monitor can tell that it lacks that role. */
 static bool may_have_role(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
@@ -167,7 +167,8 @@ static bool may_have_role(const struct core *core, int32_t member)
     if (r != NULL)
         return replication_replica(core, r, member)->position.role != POSITION_STANDBY;
     return core_service(core, service)->can_promote &&
-           probe_of(core, member)->monitor != MONITOR_AGENT;
+           probe_of(core, member)->monitor != MONITOR_AGENT &&
+           probe_of(core, member)->instance != INSTANCE_MANAGED;
 }
 
 bool order_takes_over(const struct core *core, const struct service *s)
