@@ -64,6 +64,7 @@ CORE_SOURCES = \
 	orchestrator/core/plan/holds.c orchestrator/core/plan/holds.h \
 	orchestrator/core/plan/planner.c \
 	orchestrator/core/plan/move_steps.c \
+	orchestrator/core/plan/need.c orchestrator/core/plan/need.h \
 	orchestrator/core/plan/order.c orchestrator/core/plan/order.h \
 	orchestrator/core/plan/plan.h \
 	orchestrator/core/plan/reasons.c orchestrator/core/plan/reasons.h \

@@ -395,6 +395,20 @@ TEST(instances_that_are_started_by_hand_are_stopped_again_but_not_in_a_loop)
     ck_assert_str_eq(cluster_run(60000), "stop web n2, stop mount n2, ");
 }
 
+TEST(an_instance_that_came_up_during_its_stop_is_stopped_again)
+{
+    cluster_start(MOUNT(1));
+    cluster_crash("mount", "n2");
+    cluster_set_fault("restart", FAULT_FAILS);
+    cluster_run(5000);
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    cluster_set_interval(1000);
+    cluster_run(500);
+    cluster_start_by_hand("mount", "n2");
+    cluster_run(15000);
+    EXPECT_RUNNING("");
+}
+
 TEST(a_move_starts_a_service_after_the_one_that_it_comes_after)
 {
     cluster_start(SERVICE("app", ON_2 AGENT(1) "after = [ \"db\" ]; ")

@@ -143,14 +143,19 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
 }
 
 /* A person or a boot has started it again. What keeps doing so is not fought at the pace of the
- * checks. A result from just after the stop may have been on its way. */
-static bool note_own_start(struct core *core, int32_t member, struct effects *effects)
+ * checks. A result from just after the stop may have been on its way, and has to last. */
+static bool note_own_start(struct core *core, int32_t member, int64_t *wake_ms,
+                           struct effects *effects)
 {
     struct member *m = core_member(core, member);
     char name[ID_SIZE];
-    if (!ledger_instance_of(core, member)->is_halted || m->verdict > STATE_WARNING ||
-        m->since_ms < ledger_instance_of(core, member)->halt_again_ms + LATE_RESULT_MS)
+    int64_t age_ms = m->since_ms - ledger_instance_of(core, member)->halt_again_ms;
+    if (!ledger_instance_of(core, member)->is_halted || m->verdict > STATE_WARNING || age_ms < 0)
         return false;
+    if (age_ms < LATE_RESULT_MS && core->at_ms < m->since_ms + RETURN_MS) {
+        *wake_ms = m->since_ms + RETURN_MS;
+        return false;
+    }
     struct member_more *more = core_change_member(core, m);
     if (budget_used(&more->probe.stops, core->at_ms, STOP_AGAIN_MAX_MS) >= QUICK_HALTS_MAX)
         more->instance.halt_again_ms = core->at_ms + HALT_AGAIN_MS;
@@ -247,7 +252,7 @@ bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct 
         return rejoin_advance(core, member, effects);
     if (m->step != STEP_IDLE)
         return false;
-    if (note_own_start(core, member, effects) ||
+    if (note_own_start(core, member, wake_ms, effects) ||
         (instances_prepare_stop(core, member) &&
          unconfirmed_stop_begin(core, member, wake_ms, effects)) ||
         detach_begin(core, member, effects) || rejoin_begin(core, member, wake_ms, effects))

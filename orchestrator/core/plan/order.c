@@ -6,6 +6,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/plan/need.h"
 #include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -32,49 +33,6 @@ bool order_is_paused_for(const struct core *core, int32_t user, int32_t base)
 }
 
 /* ---------------------------------------------------------------- clones */
-
-/* What an instance needs of a service beneath it, if that is not one member. */
-enum {
-    NEEDS_WHOLE = NONE,
-    NEEDS_ANY = -2, /* It depends on a node that is still to be chosen, or on several. */
-};
-
-static int32_t node_of_goal(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    int32_t member = ledger_progress(s) < GOAL_BETWEEN ? s->active : ledger_goal(s).member;
-    return member == NONE || (s->is_clone && !s->can_promote) ? NONE
-                                                              : core_member(core, member)->node;
-}
-
-/* Returns what the instance of `user` on this node needs of `base`, which lies beneath it. A
- * service in between passes on the need of its own node. */
-static int32_t find_need(const struct core *core, int32_t user, int32_t base, int32_t node)
-{
-    int32_t between = tie_walk_find_first(core, user, base);
-    if (between == NONE || (between == base && !dependency_is_local(core, user, base)))
-        return NEEDS_WHOLE;
-    if (between == base)
-        return node == NONE ? NEEDS_ANY : dependency_member_on(core, base, node);
-    if (!dependency_is_local(core, user, between) ||
-        (node != NONE && dependency_member_on(core, between, node) == NONE))
-        node = node_of_goal(core, between);
-    return find_need(core, between, base, node);
-}
-
-/* The same without a search, for the many services that are needed as a whole by all. */
-static int32_t need_of(const struct core *core, int32_t user, int32_t base, int32_t node)
-{
-    return dependency_may_be_local(core_service(core, base)) ? find_need(core, user, base, node)
-                                                             : NEEDS_WHOLE;
-}
-
-static int32_t need_of_active(const struct core *core, int32_t user, int32_t base)
-{
-    int32_t active = core_service(core, user)->active;
-    return active == NONE ? NEEDS_WHOLE
-                          : need_of(core, user, base, core_member(core, active)->node);
-}
 
 /* An instance that cannot be reached is not fenced for this, because a clone has no exclusive data.
  */

@@ -1,0 +1,41 @@
+#include "orchestrator/core/plan/need.h"
+
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/plan/tie_walk.h"
+#include "orchestrator/core/rules/dependencies.h"
+
+static int32_t node_of_goal(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int32_t member = ledger_progress(s) < GOAL_BETWEEN ? s->active : ledger_goal(s).member;
+    return member == NONE || (s->is_clone && !s->can_promote) ? NONE
+                                                              : core_member(core, member)->node;
+}
+
+/* A service in between passes on the need of its own node. */
+static int32_t find_need(const struct core *core, int32_t user, int32_t base, int32_t node)
+{
+    int32_t between = tie_walk_find_first(core, user, base);
+    if (between == NONE || (between == base && !dependency_is_local(core, user, base)))
+        return NEEDS_WHOLE;
+    if (between == base)
+        return node == NONE ? NEEDS_ANY : dependency_member_on(core, base, node);
+    if (!dependency_is_local(core, user, between) ||
+        (node != NONE && dependency_member_on(core, between, node) == NONE))
+        node = node_of_goal(core, between);
+    return find_need(core, between, base, node);
+}
+
+/* Most services are needed as a whole by all, which takes no search. */
+int32_t need_of(const struct core *core, int32_t user, int32_t base, int32_t node)
+{
+    return dependency_may_be_local(core_service(core, base)) ? find_need(core, user, base, node)
+                                                             : NEEDS_WHOLE;
+}
+
+int32_t need_of_active(const struct core *core, int32_t user, int32_t base)
+{
+    int32_t active = core_service(core, user)->active;
+    return active == NONE ? NEEDS_WHOLE
+                          : need_of(core, user, base, core_member(core, active)->node);
+}
