@@ -6,6 +6,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
@@ -69,8 +70,10 @@ static uint8_t cause_form(const struct service *s)
 {
     if (s->is_tied || (s->cause == RULE_OPERATOR && s->phase != PHASE_STEADY))
         return s->cause;
-    if (s->phase == PHASE_STEADY)
-        return RULE_NONE;
+    if (s->phase ==
+        PHASE_STEADY) /* A failover may enforce a stop that has failed in a planned move. */
+        return s->is_stop_failed && cause_urgency((enum rule)s->cause) == MOVE_FAILURE ? RULE_MOVE
+                                                                                       : RULE_NONE;
     if (s->cause == RULE_DENIED)
         return RULE_DENIED;
     return s->cause == RULE_MOVE || s->cause == RULE_OUT_OF_REACH ? s->cause : RULE_NONE;
