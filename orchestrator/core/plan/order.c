@@ -232,7 +232,7 @@ bool order_awaits_recheck(const struct core *core, const struct service *s, stru
     while (i != NONE && age_ms >= RECHECK_MS && !core_is_doubted(core, i))
         i = core_check(core, i)->next;
     if (i != NONE)
-        rule_wake(d, core->at_ms + RECHECK_MS / 4);
+        rule_wake(d, core->at_ms + RECHECK_MS - age_ms % RECHECK_MS);
     return i != NONE;
 }
 
