@@ -31,6 +31,14 @@ TEST(a_restart_concerns_only_its_own_node, .rows = 2)
     EXPECT_RUNNING(BOTH_RUN);
 }
 
+TEST(an_instance_that_has_worked_is_restarted_soon_after_the_first_start)
+{
+    cluster_open(MOUNT(1));
+    cluster_run(4000);
+    cluster_crash("mount", "n2");
+    ck_assert_str_eq(cluster_run(3000), "restart mount n2, ");
+}
+
 TEST(a_chain_stops_from_the_top)
 {
     cluster_start(MOUNT(1) WEB SERVICE("proxy", ON_2 CLONE(1) REQUIRES("web")));

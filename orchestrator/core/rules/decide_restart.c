@@ -97,7 +97,8 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
                     node_is_unreachable(node) ? node->reach_text : _("not reached yet"));
         return text;
     }
-    if (s->active != member && core->at_ms < node->reach_since_ms + RETURN_MS) {
+    bool has_served = m->has_worked && ledger_instance_of(core, member)->was_launched;
+    if (s->active != member && !has_served && core->at_ms < node->reach_since_ms + RETURN_MS) {
         rule_wake(d, node->reach_since_ms + RETURN_MS);
         return _("its node returned a moment ago; waiting for new results of its checks");
     }
