@@ -291,7 +291,8 @@ static bool already_leads(const struct core *core, int32_t member)
            replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
 }
 
-/* It was running before Ephor has placed its service. */
+/* It was running before Ephor has placed its service. That counts only for `apart`, because only
+ * tied services are looked at again when it changes. */
 static bool is_found(const struct core *core, int32_t member)
 {
     return core->rules >= RULES_PLANNER &&
@@ -310,7 +311,8 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node) {
         int32_t other = core_member(core, i)->service;
         if (other == m->service || !(dependency_is_on(core, other, m->node) ||
-                                     (is_found(core, i) && !is_found(core, member))))
+                                     (is_found(core, i) && !is_found(core, member) &&
+                                      dependency_is_apart(core, m->service, other))))
             continue;
         if (dependency_is_apart(core, m->service, other))
             return refuse(reason, "it must be apart from %s, which is active on %s",
