@@ -3,6 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/diagnosis/diagnose.h"
 #include "orchestrator/machine/discovery/discovered_services.h"
@@ -330,6 +331,27 @@ static bool knows_target_texts(const struct successor *s, const struct core *old
     return false;
 }
 
+static bool has_spread_dependant(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (core_service(core, i)->is_spread &&
+            dependency_next(core, i, DEPENDENCY_REQUIRES, NONE) != NONE)
+            return true;
+    return false;
+}
+
+/* Earlier versions would adopt such a service, and ignore what it requires. */
+static bool can_order_clones(const struct successor *s, const struct core *old, char *refusal)
+{
+    if (old == NULL || old->rules >= RULES_PLANNER || s->core == NULL ||
+        !has_spread_dependant(s->core) || has_spread_dependant(old))
+        return true;
+    text_copy(refusal, LINE_SIZE,
+              "a service with active = \"all\" can require others once all controllers have "
+              "this version");
+    return false;
+}
+
 bool machine_may_adopt(const struct machine *machine, const Ephor__PolicyAdopted *adopted,
                        Ephor__PolicyPatch **patch, char *refusal)
 {
@@ -340,6 +362,7 @@ bool machine_may_adopt(const struct machine *machine, const Ephor__PolicyAdopted
     bool may_adopt = make_successor(&s, machine, adopted, refusal) &&
                      has_room_for_sources(&s, machine->core, refusal) &&
                      knows_target_texts(&s, machine->core, refusal) &&
+                     can_order_clones(&s, machine->core, refusal) &&
                      (s.core == NULL || core_may_adopt(s.core, machine->core, refusal));
     if (may_adopt && patch != NULL && (old.core == NULL || old.core->rules >= RULES_PATCHES))
         *patch = policy_patch_make(&old, &(struct policy_version){adopted->policy, s.core});

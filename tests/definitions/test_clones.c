@@ -518,3 +518,14 @@ TEST(any_stack_ends_up_running_with_its_last_definition, .rows = 64 * 4)
                       running);
     }
 }
+
+/* Release 0.4.0 accepts the first of these, and its parser refuses the second. */
+TEST(only_a_new_kind_of_requirement_waits_for_all_controllers, .rows = 2)
+{
+    cluster_open_with_rules(SERVICE("mount", ON_3 CLONE(1)), RULES_PLANNER - 1);
+    bool is_adopted =
+        fleet_adopt(&cluster, cluster_text(_i ? SERVICE("mount", ON_3 CLONE(1)) SPREAD(1)
+                                              : SERVICE("mount", ON_3 CLONE(1)) WEB));
+    ck_assert_int_eq(is_adopted, !_i);
+    ck_assert(is_adopted || strstr(cluster.refusal, "once all controllers") != NULL);
+}

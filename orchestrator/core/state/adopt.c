@@ -487,24 +487,9 @@ static bool uses_isolation(const struct core *core)
     return is_used;
 }
 
-static bool has_ordered_clone(const struct core *core)
-{
-    for (int32_t i = 0; i < core_service_count(core); i++)
-        if (core_service(core, i)->is_clone && !core_service(core, i)->can_promote &&
-            dependency_next(core, i, DEPENDENCY_REQUIRES, NONE) != NONE)
-            return true;
-    return false;
-}
-
 /* Controllers of the earlier rules refuse one address on two links, and ignore replication. */
 static bool is_for_rules(const struct core *fresh, const struct core *old, char *refusal)
 {
-    if (old->rules < RULES_PLANNER && has_ordered_clone(fresh) && !has_ordered_clone(old)) {
-        text_copy(refusal, LINE_SIZE,
-                  "a service that runs everywhere can require others once all controllers have "
-                  "this version");
-        return false;
-    }
     if (old->rules < RULES_SITES && fresh->sites.count > 0 && old->sites.count == 0) {
         text_copy(refusal, LINE_SIZE,
                   "sites can be configured once all controllers have this version");
