@@ -71,7 +71,6 @@ CORE_SOURCES = \
 	orchestrator/core/plan/reasons_group.c orchestrator/core/plan/reasons_start.c \
 	orchestrator/core/plan/look.c orchestrator/core/plan/look.h \
 	orchestrator/core/plan/restarts.c \
-	orchestrator/core/plan/tie_walk.c orchestrator/core/plan/tie_walk.h \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
 	orchestrator/core/recovery/instances.c orchestrator/core/recovery/instances.h \
@@ -130,6 +129,7 @@ CORE_SOURCES = \
 	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/target_node.c orchestrator/core/rules/target_node.h \
+	orchestrator/core/rules/tie_walk.c orchestrator/core/rules/tie_walk.h \
 	orchestrator/core/rules/way_back.c orchestrator/core/rules/way_back.h \
 	orchestrator/core/state/adopt.c \
 	orchestrator/core/state/names.c orchestrator/core/state/names.h \

@@ -3,9 +3,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/plan/order.h"
-#include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/names.h"
 
 #include <string.h>

@@ -123,7 +123,13 @@ static bool carry_out(const struct order *order)
     const struct core *core = cluster.machine.core;
     Ephor__Outcome outcome = EPHOR__OUTCOME__INIT;
     enum fault fault = FAULT_NONE;
-    if (world.is_off[order->node] || (order->kind == ORDER_HOLD && !order->acquire))
+    char text[TEXT_SIZE];
+    if (order->kind == ORDER_FENCE) {
+        text_format(text, sizeof(text), "fence n%d, ", order->node + 1);
+        append(world.record, text);
+        cluster_crash(NULL, core_node(core, order->node)->name);
+        world.is_off[order->node] = true;
+    } else if (world.is_off[order->node] || (order->kind == ORDER_HOLD && !order->acquire))
         return false;
     outcome.kind = (Ephor__OrderKind)order->kind;
     outcome.order = order->id;
@@ -134,7 +140,7 @@ static bool carry_out(const struct order *order)
         const struct instance *i = monitor(dependency_member_on(core, order->service, order->node));
         bool is_active = core_service(core, order->service)->can_promote ? i->is_promoted : i->runs;
         outcome.text = FLEET_TEXT(is_active ? PROBE_ACTIVE : "");
-    } else if (order->kind != ORDER_ASK) {
+    } else if (order->kind != ORDER_ASK && order->kind != ORDER_FENCE) {
         fault = run_command(order);
     }
     if (order->vip == NONE && order->service != NONE)
@@ -312,6 +318,12 @@ void cluster_set_fault(const char *command, enum fault fault)
 {
     text_copy(world.faulty, sizeof(world.faulty), command);
     world.fault = fault;
+}
+
+void cluster_add_fence_devices(void)
+{
+    for (int32_t i = 0; i < NODES; i++)
+        core_node(cluster.machine.core, i)->fence_timeout_ms = 1000;
 }
 
 void cluster_set_interval(int64_t ms)

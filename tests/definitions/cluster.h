@@ -49,6 +49,9 @@ enum fault {
 /* It applies to each command whose record begins like this. There is one fault at a time. */
 void cluster_set_fault(const char *command, enum fault fault);
 
+/* They last until the next cluster_apply. */
+void cluster_add_fence_devices(void);
+
 /* Checks then report only so often, so that they miss a quick restart. */
 void cluster_set_interval(int64_t ms);
 

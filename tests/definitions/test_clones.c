@@ -529,3 +529,25 @@ TEST(only_a_new_kind_of_requirement_waits_for_all_controllers, .rows = 2)
     ck_assert_int_eq(is_adopted, !_i);
     ck_assert(is_adopted || strstr(cluster.refusal, "once all controllers") != NULL);
 }
+
+static const struct {
+    const char *failing, *commands;
+    bool has_crashed;
+} failed_stops[] = {
+    {"stop web n2", "stop web n1, stop web n2, fence n2, restart db n1, start web n1, ", true},
+    {"stop web n1", "stop web n1, stop web n2, fence n1, start db n2, start web n2, ", true},
+    {"stop web", "stop web n1, stop web n2, ", true},
+    {"stop web n2", "stop web n1, stop web n2, start web n1, ", false},
+};
+
+TEST(only_the_last_instance_above_an_outage_is_fenced, .rows = COUNT_OF(failed_stops))
+{
+    cluster_start(DB_AND_WEB);
+    cluster_add_fence_devices();
+    cluster_set_fault(failed_stops[_i].failing, FAULT_FAILS);
+    if (failed_stops[_i].has_crashed)
+        cluster_crash("db", "n1");
+    else
+        cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    ck_assert_str_eq(cluster_run(9000), failed_stops[_i].commands);
+}

@@ -327,7 +327,8 @@ static void start(struct core *core, struct service *s, struct effects *effects)
 {
     move_set_active(core, s, s->target);
     unconfirmed_stop_forget(core, s->target);
-    probe_note_start(core, s->target);
+    if (service_has_start(s))
+        probe_note_start(core, s->target);
     if (s->run == RUN_ACTIVE)
         ledger_forget_definition(core, s->target);
     replication_note_promotion(core, number_of(core, s));

@@ -12,11 +12,11 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/order.h"
-#include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 /* Is a clone that requires this member's service stopped or starting on the same node? One that
  * waits for something else would not return any sooner. */

@@ -1,8 +1,8 @@
 #include "orchestrator/core/plan/need.h"
 
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 static int32_t node_of_goal(const struct core *core, int32_t service)
 {

@@ -7,17 +7,18 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/plan/need.h"
-#include "orchestrator/core/plan/tie_walk.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/address_loss.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 int32_t order_place_of_group(const struct core *core, int32_t service)
@@ -220,6 +221,14 @@ static bool has_lost_role(const struct core *core, int32_t member)
            replication_is_read_only(core, core_member(core, member)->service);
 }
 
+/* The checks of a lost node may pass for a whole interval after that. */
+static bool has_lost_address(const struct core *core, int32_t member, struct decision *d)
+{
+    int32_t service = core_member(core, member)->service;
+    return core_service(core, service)->active == member &&
+           address_loss_is_certain(core, service, NULL, d);
+}
+
 /* Checks that were asked to run at once have reported a failure by then. */
 enum { RECHECK_MS = 2000 };
 
@@ -277,8 +286,9 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
                               m->verdict == STATE_CRITICAL))
         return SUPPLY_COMING;
     if (m->verdict == STATE_CRITICAL || (m->verdict == STATE_UNKNOWN && m->was_down) ||
-        node_is_off(node) || (is_in_doubt && node_is_unreachable(node)) ||
-        has_lost_role(core, member))
+        node_is_off(node) || node_is_being_fenced(node) ||
+        (is_in_doubt && node_is_unreachable(node)) || has_lost_role(core, member) ||
+        has_lost_address(core, member, d))
         return SUPPLY_LACKING;
     if (order_awaits_recheck(core, core_service(core, m->service), d))
         return SUPPLY_COMING;

@@ -198,7 +198,9 @@ static bool has_failed(struct look *l)
         rule_pass(l->trace, RULE_UNKNOWN, "%s", text);
     plan_decide_restart(l->core, l->s->active, l->is_own ? l->trace : NULL, &restart);
     rule_wake(l->d, restart.wake_ms);
-    if (!restart.acts && !decide_is_general(restart.rule) && !ledger_is_busy(look_active(l)))
+    bool is_stuck = restart.rule == RULE_STOP_FAILED && look_find_other(l) == NONE;
+    if (!restart.acts && !decide_is_general(restart.rule) && !ledger_is_busy(look_active(l)) &&
+        !is_stuck)
         return look_fail_over(l, text);
     if (l->is_own)
         rule_decide(l->d, NULL, restart.rule, "%s", restart.text);

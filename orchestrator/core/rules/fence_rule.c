@@ -9,7 +9,10 @@
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 
@@ -97,6 +100,46 @@ static bool is_second(const struct core *core, int32_t member)
            !node_is_off(core_node(core, m->node));
 }
 
+/* A stop that fails on several nodes has a faulty command, which is worth none of them. */
+static bool is_last_instance(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != member && !ledger_instance_of(core, i)->is_halted &&
+            !ledger_is_unstarted(core, i) && !node_is_unreachable(core_node_of(core, i)))
+            return false;
+    return true;
+}
+
+static bool is_down_for_a_stop(const struct core *core, const struct service *s)
+{
+    return s->has_users && s->rule == RULE_STOP_FAILED && s->active != NONE &&
+           core_member(core, s->active)->verdict == STATE_CRITICAL;
+}
+
+/* ORDERED: the failed stop of this clone's instance keeps a service beneath it down, which could
+ * run without this node. */
+static bool holds_outage(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct node *node = core_node(core, m->node);
+    struct tie_walk walk;
+    if (ledger_instance_of(core, member)->failed_halts == 0 || node->fence_timeout_ms == 0 ||
+        !node_is_reached(node) || core_service(core, m->service)->fencing == FENCING_NONE ||
+        !is_last_instance(core, member))
+        return false;
+    tie_walk_begin(&walk, core, m->service, WALK_DOWN);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *base = core_service(core, i);
+        int32_t head = dependency_head(core, i);
+        if (is_down_for_a_stop(core, base) && !base->is_observed && pause_of(core, i) == NULL &&
+            (core_member(core, base->active)->node != m->node ||
+             fit_best(core, head, dependency_member_on(core, head, m->node)) != NONE))
+            return true;
+    }
+    return false;
+}
+
 static bool waits_for_service(const struct core *core, int32_t node, int32_t member,
                               struct fence_wish *wish)
 {
@@ -104,7 +147,8 @@ static bool waits_for_service(const struct core *core, int32_t node, int32_t mem
     wish->service = core_member(core, member)->service;
     wish->is_spared = is_spared(core, node, s);
     wish->may_wait = wish->is_spared || may_be_spared(s);
-    if ((ledger_awaited(s) != COMMAND_FENCE || s->from != member) && !is_second(core, member))
+    if ((ledger_awaited(s) != COMMAND_FENCE || s->from != member) && !is_second(core, member) &&
+        !holds_outage(core, member))
         return waits_for_vip(core, node, s, wish);
     wish->since_ms = s->since_ms;
     text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
@@ -327,10 +371,13 @@ bool fence_may_be_wanted(const struct core *core)
     for (int32_t i = 0; (i = stale_next_busy(core, i)) != NONE; i++)
         if (ledger_awaited(core_service(core, i)) == COMMAND_FENCE)
             return true;
-    for (int32_t i = 0; (i = stale_next_critical(core, i)) != NONE; i++)
+    for (int32_t i = 0; (i = stale_next_critical(core, i)) != NONE; i++) {
+        if (core->rules >= RULES_PLANNER && is_down_for_a_stop(core, core_service(core, i)))
+            return true;
         for (int32_t m = 0; m < core_service(core, i)->member_count; m++)
             if (is_second(core, core_service(core, i)->member_first + m))
                 return true;
+    }
     return false;
 }
 

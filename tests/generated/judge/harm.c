@@ -265,7 +265,7 @@ void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)
 void gen_harm_check_fence(struct gen_judge *j, int32_t node)
 {
     FOR_EACH_BIT (s, gen_services(&j->w->in))
-        if (gen_has(j->records[s].claims, node) && has_reason(j, s))
+        if (gen_has(j->records[s].claims | j->records[s].failed_stops, node) && has_reason(j, s))
             return;
     FOR_EACH_BIT (s, gen_services(&j->w->in))
         check_interruption(j, s, node, "by-fence");

@@ -1,4 +1,4 @@
-#include "orchestrator/core/plan/tie_walk.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/rules/dependencies.h"

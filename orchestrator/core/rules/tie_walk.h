@@ -1,6 +1,6 @@
 /* Visits once each service that a service requires, or that requires it, directly or not. */
-#ifndef CORE_PLAN_TIE_WALK_H
-#define CORE_PLAN_TIE_WALK_H
+#ifndef CORE_RULES_TIE_WALK_H
+#define CORE_RULES_TIE_WALK_H
 
 #include "orchestrator/core/core.h"
 
