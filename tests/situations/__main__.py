@@ -33,8 +33,8 @@ PROCESSORS = len(os.sched_getaffinity(0))
 START_GAP_S = 4 / PROCESSORS  # A lab needs the processor mostly while it starts.
 OVERHEAD_MAX_S = 300
 DELAY_MAX_S = 0.2
-COLUMNS = {"situation": "<23", "tool": "<10", "lost s": ">6", "longest s": ">9", "failed %": ">8", "restarts": ">8",
-           "moves": ">5", "mails": ">5", "pages": ">5", "remarks": ""}
+COLUMNS = {"situation": "<23", "tool": "<10", "lost s": ">6", "reported s": ">10", "longest s": ">9", "failed %": ">8",
+           "restarts": ">8", "moves": ">5", "mails": ">5", "pages": ">5", "remarks": ""}
 
 
 class Outcome(NamedTuple):
@@ -59,6 +59,7 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
     try:
         world.prepare()
         requests, messages = world.play()
+        reported_s = world.contender.query_downtime_s()
     finally:
         for log in (*world.path().glob("*.log"), *world.path().glob("*/keepalived.log")):
             shutil.copy(log, folder / "-".join(log.relative_to(world.path()).parts))
@@ -68,7 +69,7 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
         print(f"{at:6.1f} s: two holders")
     problems = [message for message in messages if not world.contender.is_recovery(message)]
     score = compute_score(row, requests, world.count_restarts(), problems)._replace(
-        two_holders_s=len(doubles) * world.holders.PERIOD_S)
+        two_holders_s=len(doubles) * world.holders.PERIOD_S, reported_s=reported_s)
     (folder / "score.json").write_text(json.dumps({**score._asdict(), "delay_s": world.client.longest_delay_s}))
 
 
@@ -103,10 +104,11 @@ def print_line(*cells: object) -> None:
 
 
 def print_outcome(row: Situation, tool: str, outcome: Outcome) -> None:
-    figures: tuple[object, ...] = ("-",) * 7
+    figures: tuple[object, ...] = ("-",) * 8
     if score := outcome.score:
-        figures = (f"{score.lost_s:.1f}", f"{score.longest_s:.1f}", f"{100 * score.failed_share:.0f}", score.restarts,
-                   score.moves, len(score.sent_to("mail")), len(score.sent_to("pager")))
+        figures = (f"{score.lost_s:.1f}", "-" if score.reported_s is None else f"{score.reported_s:.1f}",
+                   f"{score.longest_s:.1f}", f"{100 * score.failed_share:.0f}", score.restarts, score.moves,
+                   len(score.sent_to("mail")), len(score.sent_to("pager")))
     print_line(row.name, tool, *figures, "; ".join(outcome.remarks))
 
 
@@ -144,7 +146,7 @@ class Table:
         for name, seconds in self.lost_s.items():
             result_add(seconds, name)
             print(f"{name}: {seconds:.1f} s lost")
-        if missed:
+        if missed and not os.environ.get("BENCH_BRIEF"):  # A brief run only shows that the benchmark works.
             sys.exit(f"missed: {' '.join(missed)}")
 
 

@@ -1,15 +1,20 @@
 """What keeps the address on a node: Ephor, Keepalived, or nothing. The tools check the same page each second, with the
 same timeout, and send mail to the same server."""
+import concurrent.futures
 import json
 import pathlib
+import subprocess
+import time
 from typing import Any
 
 import pair
 from cluster import Cluster
-from lab import TOP, wait_for
+from lab import TOP, claim, wait_for
 from situations.scores import Message
 from situations.witnesses import PAGER_PORT
 from situations.world import ADDRESSES, APPLICATION, VIP, Contender, World
+
+REPORT_MAX_S = 6  # A controller that hangs never answers.
 
 # The checks are those that "ephorctl setup" writes. All limits and delays have their defaults.
 POLICY = """
@@ -132,6 +137,28 @@ class Ephor(Contender):
 
     def is_recovery(self, message: Message) -> bool:
         return message.subject.startswith("[OK]")
+
+    def query_availability(self, controller: Any) -> list[dict[str, Any]]:
+        period = f"{round(1000 * (time.monotonic() - self.world.began))}ms"
+        try:
+            return list(json.loads(subprocess.check_output(
+                controller.command("--json", "availability", "web", "--period", period),
+                env=self.lab.env, timeout=REPORT_MAX_S))["objects"])
+        except subprocess.SubprocessError as error:
+            self.world.note(f"{controller.name}: {error}")
+            return []
+
+    def query_downtime_s(self) -> float | None:
+        """A controller that is cut off lacks part of the history, so the most complete report counts."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:  # A hung one must not lengthen the period of the others.
+            answers = pool.map(self.query_availability, self.cluster.running())
+        reports = [report for answer in answers for report in answer if report["kind"] == "service"]
+        self.world.note(f"availability: {reports}")
+        if not reports:
+            claim(not self.world.row.is_repaired, "no controller reports the availability after the repair")
+            return None
+        _, down_ms = min((report["unknown_ms"] + report["not_watched_ms"], report["critical_ms"]) for report in reports)
+        return float(down_ms) / 1000
 
 
 class Pair(Ephor):

@@ -14,6 +14,8 @@ SLOWER_MAX_S = 1  # than Keepalived
 DOWN_MAX_S = 10  # while Keepalived serves and the gateway answers
 STEADY_S = 1  # Less service than this does not end such an outage.
 YIELD_MAX_S = 1  # After two sides have served apart, both may answer for so long.
+CHECK_INTERVAL_S = 1
+MISREPORTED_MAX_SHARE = 0.1
 
 Span = tuple[float, float]
 
@@ -43,6 +45,7 @@ class Score(NamedTuple):
     messages: list[Message]  # Without recoveries.
     gaps: Sequence[Span] = ()  # The outages; the last one has no end if it stays down.
     two_holders_s: float = 0
+    reported_s: float | None = None  # The downtime in Ephor's own report, if a controller has answered.
 
     def sent_to(self, receiver: str) -> list[Message]:
         return [message for message in self.messages if message.receiver == receiver]
@@ -129,12 +132,26 @@ def judge_sequence(row: Situation, ephor: Score, keepalived: Score) -> list[str]
     return misses
 
 
-def judge_tool(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[str] | None:
-    """Returns None if the tool has no goal in this row, or if the one to compare it with has not run."""
-    if tool not in ("ephor", "pair"):
-        return None
+def judge_report(score: Score) -> list[str]:
+    """Failures in close succession are one outage. Otherwise random errors would allow any figure."""
+    allowed_s = max(MISREPORTED_MAX_SHARE * score.lost_s, CHECK_INTERVAL_S * max(len(join_gaps(score.gaps)), 1))
+    if score.reported_s is None or round(abs(score.reported_s - score.lost_s) - allowed_s, 3) <= 0:
+        return []
+    return [f"its report is off by over {allowed_s:.1f} s"]
+
+
+def judge_goal(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[str] | None:
+    """Returns None if the row has no goal, or if the tool to compare with has not run."""
     if row.goal is Goal.FIXED and "fixed" in scores:
         return judge(row, scores[tool], scores["fixed"])
     if row.goal is Goal.SERVES_TOO and "keepalived" in scores:
         return judge_sequence(row, scores[tool], scores["keepalived"])
     return judge_speed(row, scores[tool], scores.get("keepalived")) if row.goal is Goal.KEEPALIVED else None
+
+
+def judge_tool(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[str] | None:
+    """Returns None if there is nothing to judge."""
+    if tool not in ("ephor", "pair"):
+        return None
+    misses = judge_goal(row, tool, scores)
+    return misses if scores[tool].reported_s is None else (misses or []) + judge_report(scores[tool])

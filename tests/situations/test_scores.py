@@ -109,6 +109,28 @@ def test_goals_of_a_sequence():
         claim(bool(found) == is_missed, f"{found} for {ours} and {theirs}")
 
 
+def test_the_reported_downtime_agrees_with_the_client():
+    two_outages, random_errors = score(("-" * 30 + "1" * 20) * 2), score("-1" * 50)
+    for ours, reported_s, is_missed in (
+            (outage(0), 1, False), (outage(0), 1.1, True),
+            (outage(50), 4, False), (outage(50), 3.9, True), (outage(50), 6, False), (outage(50), 6.1, True),
+            (outage(150), 13.5, False), (outage(150), 13.4, True),
+            (outage(150), 16.5, False), (outage(150), 16.6, True),
+            (two_outages, 8, False), (two_outages, 8.1, True),
+            (random_errors, 4, False), (random_errors, 0, True)):
+        for tool in ("ephor", "pair"):
+            found = judge_tool(ROW._replace(goal=None), tool, {tool: ours._replace(reported_s=reported_s)})
+            claim(found is not None and bool(found) == is_missed, f"{found} for {reported_s} s and {ours}")
+
+
+def test_a_wrong_report_adds_to_other_misses_and_a_missing_one_does_not():
+    worse = "loses more than the fixed address"
+    for reported_s, expected in ((None, [worse]), (3, [worse, "its report is off by over 1.0 s"])):
+        found = judge_tool(ROW, "ephor", {"ephor": outage(10)._replace(reported_s=reported_s), "fixed": outage(0)})
+        claim(found == expected, found)
+    claim(judge_tool(ROW._replace(goal=None), "ephor", {"ephor": outage(10)}) is None, "judged without a report")
+
+
 def test_only_a_message_between_two_of_another_node_is_an_overlap():
     for sent, received, node, address, next_at, expected in (
             (1.1, 1.11, "n1", "a", 1.2, True),

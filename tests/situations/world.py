@@ -70,6 +70,10 @@ class Contender:
     def is_recovery(self, message: Message) -> bool:
         return False
 
+    def query_downtime_s(self) -> float | None:
+        """Returns for how long the service has been down since the fault, if the tool reports that."""
+        return None
+
 
 class World:
     def __init__(self, build: str, row: Situation, kind: type[Contender]) -> None:
