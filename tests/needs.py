@@ -31,6 +31,7 @@ PACKAGES = {
     "keepalived": "keepalived",
     "knotd": "knot",
     "modprobe": "kmod",
+    "monit": "monit",
     "mosquitto": "mosquitto",
     "named": "bind9",
     "nft": "nftables",

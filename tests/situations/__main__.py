@@ -1,4 +1,4 @@
-"""Plays situations with Ephor, with Keepalived and with a fixed address, each in a lab of its own, and prints what
+"""Plays situations with Ephor, Keepalived, Monit and a fixed address, each in a lab of its own, and prints what
 clients and receivers notice. It fails if Ephor misses a goal. BUILD/situations/ keeps the messages and logs."""
 import argparse
 import collections
@@ -61,7 +61,8 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
         requests, messages = world.play()
         reported_s = world.contender.query_downtime_s()
     finally:
-        for log in (*world.path().glob("*.log"), *world.path().glob("*/keepalived.log")):
+        for log in (*world.path().glob("*.log"), *world.path().glob("*/keepalived.log"),
+                    *world.path().glob("*/monit.log")):
             shutil.copy(log, folder / "-".join(log.relative_to(world.path()).parts))
     print_records(requests, messages)
     doubles = world.list_doubles()
@@ -179,8 +180,9 @@ def main() -> None:
         exit_skipped("needs root, for network namespaces")
     if why := needs.missing("ip", "nft", "nginx", "sshd", "arping", "dnsmasq"):
         exit_skipped(why)
+    wanted = {tool for row in args.rows.values() for tool in row.tools if tool in (args.tools or CONTENDERS)}
     tools = [tool for tool in CONTENDERS
-             if tool in (args.tools or CONTENDERS) and (tool != "keepalived" or needs.have("keepalived"))]
+             if tool in wanted and (tool not in ("keepalived", "monit") or needs.have(tool))]
     table, starting = Table(), threading.Lock()
     with multiprocessing.pool.ThreadPool(args.jobs) as pool:
         pending = [(row, {tool: pool.apply_async(play, (args.build, row, tool, starting))

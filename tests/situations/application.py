@@ -1,8 +1,19 @@
 """The web application and its service script: application.py FOLDER start|stop|restart
 
-Files in the folder impair it. "errors" has the share of requests that fail, "delay" the seconds before an answer, and
-"backend" the address of a server that it needs. With "broken" it cannot start, and with "quick" it starts at once."""
+Files in the folder impair it:
+
+    errors        the share of requests that fail
+    delay         the seconds before an answer
+    paused_until  a time of the monotonic clock, before which it does no work
+    backend       the address of a server that it needs
+    only_for      the address of a client; all others receive HTTP 429
+    broken        it cannot start
+    start         the seconds that the script needs to start it
+    warm_up       further seconds after the script has returned, in which it refuses connections
+
+A file such as "wedged-errors" overrides "errors" until the process ends."""
 import contextlib
+import glob
 import os
 import random
 import signal
@@ -11,7 +22,6 @@ import sys
 import threading
 import time
 
-START_S = 1  # A needless restart has a price.
 PAGE_BYTES = 4000  # It needs packets of the full size, unlike /health.
 
 
@@ -23,30 +33,37 @@ def read(name: str) -> str:
         return ""
 
 
-def work() -> str:
-    if delay := read("delay"):
-        time.sleep(float(delay))
+def read_number(name: str) -> float:
+    return float(read(f"wedged-{name}") or read(name) or 0)
+
+
+def work(peer: str) -> str:
+    if read("only_for") not in ("", peer):
+        return "429 Too Many Requests"
+    time.sleep(read_number("delay"))
+    time.sleep(max(read_number("paused_until") - time.monotonic(), 0))
     if backend := read("backend"):
         try:
             socket.create_connection((backend, 80), 1).close()
         except OSError:
             return "503 Service Unavailable"
-    return "500 Internal Server Error" if random.random() < float(read("errors") or 0) else "200 OK"
+    return "500 Internal Server Error" if random.random() < read_number("errors") else "200 OK"
 
 
-def answer(connection: socket.socket) -> None:
+def answer(connection: socket.socket, peer: tuple[str, int]) -> None:
     with connection, contextlib.suppress(OSError):
         connection.settimeout(10)
         body = socket.gethostname().ljust(0 if b" /health " in connection.recv(4096) else PAGE_BYTES) + "\n"
-        connection.sendall(f"HTTP/1.0 {work()}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        connection.sendall(f"HTTP/1.0 {work(peer[0])}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
 
 def start() -> None:
-    """Returns when a child accepts connections."""
-    time.sleep(0 if read("quick") else START_S)
+    """Returns when a child accepts connections, or begins to warm up."""
+    time.sleep(read_number("start"))
     if read("broken"):
         sys.exit("the application cannot start")
-    listener = socket.create_server(("", 80))
+    warm_up_s = read_number("warm_up")
+    listener = None if warm_up_s else socket.create_server(("", 80))
     if pid := os.fork():
         with open("application.pid", "w", encoding="utf-8") as file:
             file.write(str(pid))
@@ -55,8 +72,10 @@ def start() -> None:
     null = os.open(os.devnull, os.O_RDWR)
     for stream in range(3):
         os.dup2(null, stream)
+    time.sleep(warm_up_s)
+    listener = listener or socket.create_server(("", 80))
     while True:
-        threading.Thread(target=answer, args=(listener.accept()[0],)).start()
+        threading.Thread(target=answer, args=listener.accept()).start()
 
 
 def main(folder: str, verb: str) -> None:
@@ -69,6 +88,9 @@ def main(folder: str, verb: str) -> None:
     if verb != "start" and (pid := read("application.pid")):
         os.unlink("application.pid")
         os.kill(int(pid), signal.SIGKILL)
+        for name in glob.glob("wedged-*"):
+            with contextlib.suppress(FileNotFoundError):  # The benchmark may repair it at the same time.
+                os.unlink(name)
     if verb != "stop" and not read("application.pid"):
         start()
 

@@ -1,7 +1,8 @@
-"""What keeps the address on a node: Ephor, Keepalived, or nothing. The tools check the same page each second, with the
-same timeout, and send mail to the same server."""
+"""What keeps the service available: Ephor, Keepalived, Monit, or nothing. The tools check the same page each second,
+with the same timeout, and send mail to the same server."""
 import concurrent.futures
 import json
+import math
 import pathlib
 import subprocess
 import time
@@ -15,6 +16,7 @@ from situations.witnesses import PAGER_PORT
 from situations.world import ADDRESSES, APPLICATION, VIP, Contender, World
 
 REPORT_MAX_S = 6  # A controller that hangs never answers.
+FALL = 3  # This is Ephor's default. All tools have it in the rows with Monit.
 
 # The checks are those that "ephorctl setup" writes. All limits and delays have their defaults.
 POLICY = """
@@ -24,11 +26,11 @@ checks : {{
               timeout = "2s"; slow = "1s"; {retry}}};
     ping : {{ type = "icmp"; scope = "node"; apply = [ "*" ]; failover = false; interval = "5s"; }};
 }};
-vips : {{ web : {{ address = "{vip}"; interface = "eth0"; }}; }};
+{vips}
 services : {{
     web : {{
         members = ( {members} );
-        checks = [ "http" ]; vips = [ "web" ]; restart = {restart};
+        checks = [ "http" ]; {member_vips}restart = {restart};
     }};
     {services}
 }};
@@ -60,7 +62,7 @@ vrrp_script web {{
     script "/usr/lib/nagios/plugins/check_http -t 2 -I {address} -p {port}"
     interval 1
     timeout 3
-    fall 2
+    fall {fall}
     rise 2
     weight {weight}
 }}
@@ -81,6 +83,25 @@ vrrp_instance web {{
 }}
 """
 
+# Monit restarts a missing process in the next cycle. It suspends the http check of a new process for the timeout of the
+# start program, and waits as long for a start that has failed, so the default of 30 s would be a handicap.
+MONIT = """
+set daemon 1
+set log /run/node/monit.log
+set pidfile /run/monit.pid
+set idfile /run/node/monit.id
+set statefile /run/node/monit.state
+set mailserver {receiver}
+set mail-format {{ from: monit@lab.test }}
+set alert ops@lab.test but not on {{ instance, pid, ppid }}
+
+check process web with pidfile /run/node/application.pid
+    start program = "{script} start" with timeout {timeout_s} seconds
+    stop program = "{script} stop"
+    restart program = "{script} restart" with timeout {timeout_s} seconds
+    if failed host {address} port 80 protocol http request "/" with timeout 2 seconds for {fall} cycles then restart
+"""
+
 
 class Ephor(Contender):
     """Three controllers on machines of their own; the nodes have ephor-node."""
@@ -89,14 +110,17 @@ class Ephor(Contender):
     def start(self) -> None:
         self.cluster = self.lab.cluster = Cluster(self.lab, self.controllers)
         self.configure(80)
+        if self.world.row.machines == 1:
+            self.world.add_fixed_address()
         known_hosts = self.world.path("known_hosts")
         for node in self.world.nodes:
             known_hosts.write_text(known_hosts.read_text().replace(ADDRESSES[node], f"{ADDRESSES[node]},{node}.test"))
         self.form()
-        wait_for("web is on n1, and n2 is fit", self.is_ready, every=0.5)
+        wait_for("web is on n1, and each standby is fit", self.is_ready, every=0.5)
 
     def configure(self, port: int) -> None:
         row = self.world.row
+        has_vip = row.machines > 1
         policy = POLICY.format(
             nodes=" ".join(f'{host} : {{ address = "{ADDRESSES[host]}"; '
                            f'transport = "{"ssh" if host in self.world.nodes else "none"}"; }};'
@@ -107,7 +131,9 @@ class Ephor(Contender):
                               'checks = [ "http" ]; };' for name, host in zip(row.services, row.servers)),
             restart=json.dumps([*APPLICATION, "/run/node", "restart"]), port="" if port == 80 else f":{port}",
             retry='retry = "150ms"; ' if self.controllers == 2 else "",
-            vip=VIP, receiver=ADDRESSES["cli"], pager_port=PAGER_PORT)
+            vips=f'vips : {{ web : {{ address = "{VIP}"; interface = "eth0"; }}; }};' if has_vip else "",
+            member_vips='vips = [ "web" ]; ' if has_vip else "",
+            receiver=ADDRESSES["cli"], pager_port=PAGER_PORT)
         for controller in self.cluster.all:
             path = pathlib.Path(controller.home, "ephor.conf")
             path.write_text(path.read_text().partition("\nnodes : {")[0] + policy)
@@ -214,7 +240,8 @@ class Keepalived(Contender):
         for node in self.world.nodes:
             self.world.path(node, "keepalived.conf").write_text(
                 KEEPALIVED.format(node=node, address=ADDRESSES[node], port=port, vip=VIP, receiver=ADDRESSES["cli"],
-                                  weight=weight, preemption=preemption))
+                                  weight=weight, preemption=preemption,
+                                  fall=FALL if "monit" in self.world.row.tools else 2))
 
     def boot(self, node: str) -> None:
         self.lab.lab("on", node[1:], "sh", "-c", "keepalived --use-file=/run/node/keepalived.conf --vrrp --dont-fork "
@@ -239,7 +266,25 @@ class Fixed(Contender):
 
     def boot(self, node: str) -> None:
         if node == "n1":
-            self.world.ip(node, f"addr add {VIP}/32 dev eth0")
+            self.world.add_fixed_address()
 
 
-CONTENDERS: dict[str, type[Contender]] = {"ephor": Ephor, "pair": Pair, "keepalived": Keepalived, "fixed": Fixed}
+class Monit(Fixed):
+    """It runs on each node and restarts the application there. It cannot move the address."""
+
+    def boot(self, node: str) -> None:
+        super().boot(node)
+        row, path = self.world.row, self.world.path(node, "monitrc")
+        path.touch(0o600)
+        path.write_text(MONIT.format(address=ADDRESSES[node], receiver=ADDRESSES["cli"], fall=FALL,
+                                     script=" ".join((*APPLICATION, "/run/node")),
+                                     timeout_s=math.ceil(row.start_s + row.warm_up_s) + 2))
+        self.lab.lab("on", node[1:], "monit", "-c", "/run/node/monitrc")
+        wait_for(f"Monit runs on {node}", self.world.path(node, "monit.state").exists)
+
+    def is_recovery(self, message: Message) -> bool:
+        return "succeeded" in message.subject or "Exists" in message.subject
+
+
+CONTENDERS: dict[str, type[Contender]] = {"ephor": Ephor, "pair": Pair, "keepalived": Keepalived, "monit": Monit,
+                                          "fixed": Fixed}

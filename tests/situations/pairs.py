@@ -24,7 +24,7 @@ def row(name: str, *steps: Step | float, **fields: Any) -> Situation:
             else:
                 w.wait(step)
     return Situation(name, cause, 20, 0.5, goal=Goal.KEEPALIVED, tools=("pair", "keepalived"),
-                     is_repaired=False)._replace(**fields)
+                     is_repaired=False, start_s=0)._replace(**fields)
 
 
 def off(*nodes: str) -> Step:

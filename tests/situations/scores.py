@@ -10,7 +10,7 @@ from situations.situation import Goal, Situation
 
 PERIOD_S = 0.1  # The client begins one request in each period.
 COSTLY_SHARE = 0.1
-SLOWER_MAX_S = 1  # than Keepalived
+SLOWER_MAX_S = 1  # than Keepalived or Monit
 DOWN_MAX_S = 10  # while Keepalived serves and the gateway answers
 STEADY_S = 1  # Less service than this does not end such an outage.
 YIELD_MAX_S = 1  # After two sides have served apart, both may answer for so long.
@@ -114,6 +114,21 @@ def judge_speed(row: Situation, ephor: Score, keepalived: Score | None) -> list[
     return misses
 
 
+def judge_restraint(ephor: Score) -> list[str]:
+    return (["does not serve again"] * ephor.stays_down + ["restarts needlessly"] * (ephor.restarts > 0) +
+            ["moves needlessly"] * (ephor.moves > 0))
+
+
+def judge_repair(ephor: Score, scores: Mapping[str, Score]) -> list[str]:
+    """A tool that stays down sets no limit, because its loss only depends on when the row ends."""
+    misses = ["does not serve again"] * ephor.stays_down + ["two holders"] * (ephor.two_holders_s > 0)
+    rivals = {tool: scores[tool].lost_s for tool in ("keepalived", "monit")
+              if tool in scores and not scores[tool].stays_down}
+    if rivals and round(ephor.lost_s - min(rivals.values()), 3) > SLOWER_MAX_S:
+        misses.append(f"loses over {SLOWER_MAX_S} s more than {min(rivals, key=rivals.__getitem__).title()}")
+    return misses
+
+
 def join_gaps(gaps: Sequence[Span]) -> list[Span]:
     joined: list[Span] = []
     for begin, end in gaps:
@@ -142,6 +157,10 @@ def judge_report(score: Score) -> list[str]:
 
 def judge_goal(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[str] | None:
     """Returns None if the row has no goal, or if the tool to compare with has not run."""
+    if row.goal is Goal.RESTRAINT:
+        return judge_restraint(scores[tool])
+    if row.goal is Goal.REPAIR:
+        return judge_repair(scores[tool], scores)
     if row.goal is Goal.FIXED and "fixed" in scores:
         return judge(row, scores[tool], scores["fixed"])
     if row.goal is Goal.SERVES_TOO and "keepalived" in scores:

@@ -9,6 +9,8 @@ class Goal(enum.Enum):
     FIXED = enum.auto()  # It does no worse than a fixed address, and notifies.
     KEEPALIVED = enum.auto()  # It is hardly slower than Keepalived.
     SERVES_TOO = enum.auto()  # It does not stay down while Keepalived serves.
+    RESTRAINT = enum.auto()  # It restarts and moves nothing.
+    REPAIR = enum.auto()  # It is hardly slower than the better of Monit and Keepalived.
 
 
 class Situation(NamedTuple):
@@ -25,9 +27,12 @@ class Situation(NamedTuple):
     lost_max_s: float = float("inf")
     tools: Sequence[str] = ("ephor", "keepalived", "fixed")
     is_repaired: bool = True  # Otherwise it ends when the client is served again, or `seconds` after its cause.
-    machines: int = 2
+    machines: int = 2  # A single one has the address as part of its network configuration.
     has_gateway: bool = True  # It is the tie-breaker of the tool "pair".
     gateway_gaps: Sequence[tuple[float, float]] = ()
+    answer_s: float = 0  # The application needs so long for a request.
+    start_s: float = 1  # A needless restart has a price.
+    warm_up_s: float = 0  # The application refuses connections for so long after the restart command has returned.
 
     @property
     def servers(self) -> list[str]:

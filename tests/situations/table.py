@@ -2,6 +2,7 @@
 of World, which repairs all of them when the row's seconds have passed."""
 from situations.hosts import HOSTS
 from situations.pairs import PAIRS, RETURNS
+from situations.repairs import REPAIRS
 from situations.sequences import SEQUENCES
 from situations.situation import Situation
 from situations.world import ADDRESSES, VIP, World
@@ -106,5 +107,5 @@ WEATHER = [row._replace(patience_s=0.5, goal=None, tools=("ephor", "pair", "keep
     *(Situation(f"stall-{seconds}s", lambda w: w.stall("n1"), seconds) for seconds in (2, 1)),
 )]
 
-GROUPS = {"faults": FAULTS, "weather": WEATHER, "pairs": PAIRS, "hosts": HOSTS, "returns": RETURNS,
-          "sequences": SEQUENCES}
+GROUPS = {"faults": FAULTS, "weather": WEATHER, "repairs": REPAIRS, "pairs": PAIRS, "hosts": HOSTS,
+          "returns": RETURNS, "sequences": SEQUENCES}

@@ -109,6 +109,32 @@ def test_goals_of_a_sequence():
         claim(bool(found) == is_missed, f"{found} for {ours} and {theirs}")
 
 
+def test_goals_of_a_harmless_event():
+    for ours, expected in (
+            (outage(50), []),
+            (outage(0)._replace(restarts=1), ["restarts needlessly"]),
+            (score("12"), ["moves needlessly"]),
+            (score("1-"), ["does not serve again"])):
+        found = judge_tool(ROW._replace(goal=Goal.RESTRAINT), "ephor", {"ephor": ours, "monit": outage(0)})
+        claim(found == expected, f"{found} for {ours}")
+
+
+def test_goals_of_a_repair():
+    row, late_death = ROW._replace(goal=Goal.REPAIR), score("1" * 199 + "-")
+    for ours, rivals, expected in (
+            (outage(23), dict(monit=outage(13), keepalived=outage(50)), []),
+            (outage(24), dict(monit=outage(13), keepalived=outage(50)), ["loses over 1 s more than Monit"]),
+            (outage(24), dict(monit=outage(50), keepalived=outage(13)), ["loses over 1 s more than Keepalived"]),
+            (outage(24), dict(monit=outage(13)), ["loses over 1 s more than Monit"]),
+            (outage(24), dict(monit=outage(14), keepalived=late_death), []),
+            (outage(24), dict(fixed=outage(0)), []),
+            (late_death, dict(monit=outage(13)), ["does not serve again"]),
+            (outage(0)._replace(two_holders_s=0.05), {}, ["two holders"])):
+        found = judge_tool(row, "ephor", {"ephor": ours, **rivals})
+        claim(found == expected, f"{found} for {ours} and {rivals}")
+    claim(judge_tool(row, "monit", {"ephor": outage(0), "monit": outage(90)}) is None, "Monit was judged")
+
+
 def test_the_reported_downtime_agrees_with_the_client():
     two_outages, random_errors = score(("-" * 30 + "1" * 20) * 2), score("-1" * 50)
     for ours, reported_s, is_missed in (

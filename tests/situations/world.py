@@ -122,10 +122,10 @@ class World:
     def prepare_services(self) -> None:
         for node in self.nodes:
             self.path(node, "no-service").touch()
-            self.path(node, "quick").write_text("" if self.row.is_repaired else "yes")
             self.lab.lab("stop-service", node[1:])
         for host in (*self.nodes, *self.row.servers):
             self.control(host, "start")
+            self.set_behaviour(host, delay=self.row.answer_s, start=self.row.start_s, warm_up=self.row.warm_up_s)
         if "resolver" in self.row.hosts:
             self.start_resolver()
 
@@ -197,6 +197,14 @@ class World:
             self.lab.lab("on", host[1:], *APPLICATION, "/run/node", verb)
         else:
             run(*self.in_network(host), *APPLICATION, str(self.path(host)), verb)
+
+    def set_behaviour(self, host: str, **values: object) -> None:
+        """See application.py for the names."""
+        for name, value in values.items():
+            self.path(host, name).write_text(str(value))
+
+    def add_fixed_address(self) -> None:
+        self.ip("n1", f"addr add {VIP}/32 dev eth0")
 
     def start_resolver(self) -> None:
         self.resolver = subprocess.Popen(
@@ -275,9 +283,23 @@ class World:
 
     def impair(self, host: str, **faults: object) -> None:
         """See application.py for the faults. A restart does not cure them."""
-        for name, value in faults.items():
-            self.path(host, name).write_text(str(value))
-            self.repairs.callback(self.path(host, name).unlink)
+        self.set_behaviour(host, **faults)
+        for name in faults:
+            self.repairs.callback(self.path(host, name).unlink, missing_ok=True)
+
+    def wedge(self, host: str, **faults: object) -> None:
+        """A restart cures these faults."""
+        self.impair(host, **{f"wedged-{name}": value for name, value in faults.items()})
+
+    def fail_for(self, seconds: float, host: str) -> None:
+        self.impair(host, errors=1)
+        self.wait(seconds)
+        self.impair(host, errors=0)
+
+    def pause_for(self, seconds: float, host: str) -> None:
+        """Only the application stands still, as during a garbage collection."""
+        self.impair(host, paused_until=time.monotonic() + seconds)
+        self.wait(seconds)
 
     def stop_resolver(self) -> None:
         self.resolver.kill()
