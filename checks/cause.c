@@ -1,6 +1,9 @@
-/* The built-in checks tell it by their reason. A plugin tells it to people, in the first line of
- * its output: the table knows the words of Debian's monitoring-plugins, in the C locale. */
+/* The built-in checks tell the cause by their reason. A plugin tells it to people, and "timed out"
+ * may as well be about a backup. So words count only from the network plugins of Monitoring
+ * Plugins, whose messages in the C locale the table knows. */
 #include "checks/cause.h"
+
+#include "orchestrator/base/text.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -81,9 +84,49 @@ static Ephor__Cause cause_of_line(const char *line)
     return EPHOR__CAUSE__CAUSE_NONE;
 }
 
-Ephor__Cause cause_of(const struct observation *o)
+/* check_nrpe passes on the words of any plugin, and marks its own. From version 3 on, the plugins
+ * have only a summary in their first line. */
+static Ephor__Cause cause_of_words(const struct observation *o)
 {
     char line[RESULTS_OUTPUT_SIZE];
+    if (!o->has_known_words && !text_starts_with(o->output, "CHECK_NRPE"))
+        return EPHOR__CAUSE__CAUSE_REPORTED;
+    for (const char *at = o->output; *at != '\0'; at += strspn(at, "\n")) {
+        size_t size = strcspn(at, "\n");
+        text_format(line, sizeof(line), "%.*s", (int)size, at);
+        if (cause_of_line(line) != EPHOR__CAUSE__CAUSE_NONE)
+            return cause_of_line(line);
+        at += size;
+    }
+    return EPHOR__CAUSE__CAUSE_REPORTED;
+}
+
+static bool is_among(const char *path, const char *const *names)
+{
+    const char *slash = strrchr(path, '/');
+    while (*names != NULL && strcmp(*names, slash == NULL ? path : slash + 1) != 0)
+        names++;
+    return *names != NULL;
+}
+
+bool cause_knows_words(const Ephor__Check *check)
+{
+    static const char *const wrappers[] = {"sudo", "env", "nice", "timeout", NULL};
+    static const char *const plugins[] = {
+        "check_clamd",  "check_curl",     "check_dig",      "check_dns",   "check_fping",
+        "check_ftp",    "check_host",     "check_http",     "check_icmp",  "check_imap",
+        "check_jabber", "check_ldap",     "check_ldaps",    "check_mysql", "check_nntp",
+        "check_nntps",  "check_ntp_peer", "check_ntp_time", "check_pgsql", "check_ping",
+        "check_pop",    "check_simap",    "check_smtp",     "check_spop",  "check_ssh",
+        "check_ssmtp",  "check_tcp",      "check_udp",      NULL};
+    for (size_t i = 0; i < check->n_argv && (i == 0 || is_among(check->argv[0], wrappers)); i++)
+        if (is_among(check->argv[i], plugins))
+            return true;
+    return false;
+}
+
+Ephor__Cause cause_of(const struct observation *o)
+{
     if (o->state == EPHOR__STATE__STATE_OK || strcmp(o->reason, "elsewhere") == 0)
         return EPHOR__CAUSE__CAUSE_NONE;
     if (strcmp(o->reason, "unasked") == 0)
@@ -93,13 +136,9 @@ Ephor__Cause cause_of(const struct observation *o)
         return cause;
     if (o->state == EPHOR__STATE__STATE_UNKNOWN && o->reason[0] != '\0')
         return EPHOR__CAUSE__CAUSE_LOCAL;
-    size_t size = strcspn(o->output, "\n");
-    memcpy(line, o->output, size);
-    line[size] = '\0';
-    /* reasons of the built-in checks: they answered, whatever words are in what came */
-    if (o->reason[0] == '\0' || strcmp(o->reason, "pipe-held") == 0)
-        cause = cause_of_line(line);
-    return cause == EPHOR__CAUSE__CAUSE_NONE ? EPHOR__CAUSE__CAUSE_WRONG : cause;
+    if (o->reason[0] != '\0' && strcmp(o->reason, "pipe-held") != 0)
+        return EPHOR__CAUSE__CAUSE_WRONG; /* A built-in check got an answer, whatever it said. */
+    return cause_of_words(o);
 }
 
 static enum resource resource_of_figure(const Ephor__Check *check)

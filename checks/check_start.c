@@ -1,4 +1,5 @@
 /* Starts a check by the operations of its kind. */
+#include "checks/cause.h"
 #include "checks/check_ops.h"
 #include "checks/plugin_names.h"
 #include "orchestrator/sys/now.h"
@@ -54,6 +55,7 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
                          "this version does not support checks of kind %d", (int)check->kind);
         err = check_finish_later(run);
     } else if (check->kind == EPHOR__CHECK_KIND__PLUGIN) {
+        run->observation.has_known_words = cause_knows_words(check);
         err = plugin_names_start(run, check);
     } else {
         err = run->ops->start(run, check);

@@ -10,7 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { VALUE_SIZE = 512, SECOND_US = 1000000, BAD_REQUEST = 400, UNAUTHORIZED = 401 };
+enum {
+    VALUE_SIZE = 512,
+    SECOND_US = 1000000,
+    BAD_REQUEST = 400,
+    UNAUTHORIZED = 401,
+    TOO_MANY_REQUESTS = 429
+};
 enum { UTF8_GROWTH = 3 /* bytes for one of another character set */ };
 
 static void use_body(struct http_answer *answer, const struct buf *body)
@@ -103,6 +109,11 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
     if (why != NULL) {
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "refusal", "HTTP %d: %s", answer->status,
                          why);
+        return;
+    }
+    if (!is_wanted && answer->status == TOO_MANY_REQUESTS) {
+        check_set_result(run, EPHOR__STATE__STATE_WARNING, "status",
+                         "HTTP %d: it asks for fewer requests", answer->status);
         return;
     }
     if (!is_wanted) {

@@ -59,7 +59,9 @@ static char *substitute(struct named_run *named, char *word)
 static bool may_be_due_to_name(const struct named_run *named, const struct observation *o)
 {
     char address[NAME_ADDRESS_SIZE];
-    Ephor__Cause cause = cause_of(o);
+    struct observation literal = *o;
+    literal.has_known_words = true; /* A refusal of any plugin shows that it had an address. */
+    Ephor__Cause cause = cause_of(&literal);
     if (cause == EPHOR__CAUSE__CAUSE_REFUSED || cause == EPHOR__CAUSE__CAUSE_UNREACHABLE ||
         cause == EPHOR__CAUSE__CAUSE_LOCAL)
         return false;

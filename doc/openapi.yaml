@@ -999,4 +999,4 @@ components:
     Config:
       type: object
       required: [controller, path, file_differs, file_is_outdated, number, digest, history]
-      properties: {number: {type: integer}, digest: {type: string}, history: {type: array, items: {type: object, required: [number, at, author, changes, digest, in_force, kept]}}}
+      properties: {number: {type: integer}, digest: {type: string}, has_written_budgets: {type: boolean, description: 'The digest of a file shows whether it sets a budget to its default value'}, history: {type: array, items: {type: object, required: [number, at, author, changes, digest, in_force, kept]}}}

@@ -28,7 +28,8 @@ void job_tidy(struct job *job)
 {
     const struct job_more *more = job->more;
     if (more == NULL || more->run != NULL || more->text != NULL || more->received_ms != 0 ||
-        more->asked_from_s != 0 || !window_is_empty(&more->window) || more->items != NULL)
+        job->attempt > 0 || more->asked_from_s != 0 || !window_is_empty(&more->window) ||
+        more->items != NULL)
         return;
     job_more_free(job->more);
     job->more = NULL;

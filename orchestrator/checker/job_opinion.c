@@ -4,9 +4,11 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"
 #include "orchestrator/core/words.h"
+#include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 static const char *text_of(const struct job *job)
 {
@@ -74,6 +76,8 @@ static void add_text(const struct report_item *item, Ephor__OpinionChange *chang
         item->is_provisional && !job->is_known && item->state == STATE_OK && item->attempts == 0;
     job_add_share(job, change);
     job_add_items(job, change);
+    if (job->more != NULL && job->more->began_ms != 0)
+        change->age_ms = (uint32_t)MIN(now_mono_ms() - job->more->began_ms, INT32_MAX);
     if (job->more == NULL || job->more->text == NULL)
         return;
     change->resource = job->more->resource;
@@ -270,7 +274,7 @@ static bool may_abstain(const struct job *job)
 {
     if (!job->is_known || job->opinion == STATE_OK)
         return true;
-    return job->report.cause == CAUSE_WRONG && job->state != STATE_UNKNOWN &&
+    return cause_is_answer((enum cause)job->report.cause) && job->state != STATE_UNKNOWN &&
            !(job->opinion == STATE_CRITICAL && job->check->failover);
 }
 

@@ -44,13 +44,6 @@ bool job_is_shared(const struct job *job)
     return job->check->confirm && (job->item.count >= 2 || job->duty != DUTY_NONE);
 }
 
-static enum sample_weight weight_of(const struct job *job)
-{
-    if (!job_is_shared(job))
-        return SAMPLE_ALONE;
-    return job->item.is_extra || !job->check->stagger ? SAMPLE_DECIDES : SAMPLE_ALERTS;
-}
-
 static uint8_t count_repeats(const struct job *job)
 {
     if (!job->check->failover)
@@ -75,11 +68,12 @@ static struct sample sample_of(const struct job *job, const struct observation *
         job->more->retry_due_ms == 0 && 2 * o->duration_us >= (int64_t)check->interval_ms * 1000;
     return (struct sample){
         .duration_us = o->duration_us,
-        .weight = weight_of(job),
         .repeats = count_repeats(job),
         .packets = o->packets,
         .lost_percent = (uint8_t)(o->packets == 0 ? 0 : 100 * o->lost_packets / o->packets),
         .is_failure = observation_vote(o) == EPHOR__STATE__STATE_CRITICAL,
+        .is_shared = job_is_shared(job),
+        .is_deciding = job->criticals + 1U >= check->fall,
         .is_extra = job->item.is_extra && !replaces_beat,
         .is_early = now_mono_ms() < job->more->retry_due_ms || job->more->timed_out != NULL,
         .is_down = is_down(job),
@@ -90,9 +84,13 @@ static struct sample sample_of(const struct job *job, const struct observation *
 }
 
 /* A ping needs no text, because the share of lost packets says it all. */
-static void keep_failure(struct job_more *more, const struct observation *o)
+static void note_error(struct job_more *more, const struct observation *o)
 {
+    const struct window *window = &more->window;
     bool is_ping = o->packets > 0;
+    more->last_error_ms = now_mono_ms();
+    if (window->failing < FAILING_PARTLY && window->wanted == 0 && window->run.results == 0)
+        more->first_error_ms = more->last_error_ms - o->duration_us / 1000;
     more->failure_cause = (uint8_t)(is_ping ? EPHOR__CAUSE__CAUSE_LOSS : cause_of(o));
     text_format_words(more->failure, sizeof(more->failure), "%.*s",
                       is_ping ? 0 : (int)strcspn(o->output, "\n"), o->output);
@@ -106,8 +104,10 @@ bool job_holds_back(struct jobs *jobs, struct job *job, const struct observation
         return false;
     struct sample sample = sample_of(job, o);
     if (sample.is_failure || sample.lost_percent > 0)
-        keep_failure(job->more, o);
+        note_error(job->more, o);
     bool is_held = window_add(window, &sample);
+    if ((window->percent == 0) != (percent == 0))
+        job->more->began_ms = percent == 0 ? job->more->first_error_ms : job->more->last_error_ms;
     if (job->is_known && (window->failing != failing || window->percent != percent))
         reporter_add(jobs->reporter, &job->report);
     return is_held;

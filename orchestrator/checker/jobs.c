@@ -21,6 +21,9 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
 {
     /* A run from before a recovery may time out after it, which is no new failure. */
     bool is_stale = job->more->is_superseded && observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
+    if (job->more->began_ms == 0 || job->more->vote != observation_vote(o))
+        job->more->began_ms = now_mono_ms() - o->duration_us / 1000;
+    job->more->vote = (uint8_t)observation_vote(o);
     if (is_stale || job_holds_back(jobs, job, o)) {
         job_write_observation(jobs, job, o, job->more->started_wall_ms, 0);
         job_count_duration(jobs, job, o->duration_us);

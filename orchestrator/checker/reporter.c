@@ -72,7 +72,9 @@ static void batch_send(struct reporter *r, struct report_batch *batch)
         change->suspect = (Ephor__State)item->suspect;
         change->attempts = item->attempts;
         change->secondary = item->cause == REPORT_CAUSE_SECONDARY;
-        change->cause = change->secondary ? EPHOR__CAUSE__CAUSE_WRONG : (Ephor__Cause)item->cause;
+        change->reported = item->cause == EPHOR__CAUSE__CAUSE_REPORTED;
+        change->cause = change->secondary || change->reported ? EPHOR__CAUSE__CAUSE_WRONG
+                                                              : (Ephor__Cause)item->cause;
         change->urgent = item->is_urgent;
         list[batch->count] = change;
         batch->items[batch->count] = item;

@@ -387,6 +387,7 @@ struct schedule_item *schedule_take(struct schedule *schedule, int64_t now_ms, i
         wait_remove(schedule, item);
         run_begin(schedule, item, now_ms);
         *late_ms = now_ms - item->due_ms;
+        item->due_ms = now_ms;
         return item;
     }
     return NULL;
@@ -403,6 +404,9 @@ void schedule_finish(struct schedule *schedule, struct schedule_item *item, int6
     item->is_extra = is_contradicted && now_ms + item->retry_ms < due_ms;
     if (item->is_extra)
         due_ms = now_ms + item->retry_ms;
+    /* A beat must not shorten the time that `fall` results stand for. */
+    if (is_contradicted && due_ms < item->due_ms + item->retry_ms)
+        due_ms = item->due_ms + item->retry_ms;
     time_add(schedule, item, due_ms);
 }
 

@@ -41,7 +41,7 @@ enum schedule_place { PLACE_NOWHERE, PLACE_TIMED, PLACE_QUEUED, PLACE_RUNNING };
 
 struct schedule_item {                     /* zeroed before schedule_add; the caller reads only */
     struct schedule_item *previous, *next; /* in a slot or queue */
-    int64_t due_ms;                        /* when it should have started; until it has ended */
+    int64_t due_ms;                        /* when it should start, or has started */
     uint32_t hash;                         /* of the check's identity */
     uint32_t interval_ms, retry_ms;
     uint32_t work_us;     /* of the processor, by its last run; 0: not known. schedule_set_work */

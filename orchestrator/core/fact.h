@@ -65,6 +65,7 @@ struct opinion_change {
     uint32_t attempts;  /* how many of them in a row; 0: they do not */
     enum cause cause;   /* of the newest answer */
     const char *holder; /* the node that alone answers for a VIP; "" or NULL: not told */
+    bool is_reported;   /* Its cause stands for CAUSE_REPORTED. */
     bool is_secondary;
     bool is_urgent; /* See struct opinion for these two. */
     uint32_t failing_percent;

@@ -55,6 +55,7 @@ CORE_SOURCES = \
 	orchestrator/core/past/move_guards.c orchestrator/core/past/move_guards.h \
 	orchestrator/core/past/past.h \
 	orchestrator/core/past/restart.c orchestrator/core/past/restart.h \
+	orchestrator/core/past/restart_limits.c \
 	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
 	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
 	orchestrator/core/plan/goals.c \
@@ -129,6 +130,7 @@ CORE_SOURCES = \
 	orchestrator/core/rules/shutdown.c orchestrator/core/rules/shutdown.h \
 	orchestrator/core/rules/sites.c orchestrator/core/rules/sites.h \
 	orchestrator/core/rules/target_node.c orchestrator/core/rules/target_node.h \
+	orchestrator/core/rules/restart_pace.c orchestrator/core/rules/restart_pace.h \
 	orchestrator/core/rules/tie_walk.c orchestrator/core/rules/tie_walk.h \
 	orchestrator/core/rules/way_back.c orchestrator/core/rules/way_back.h \
 	orchestrator/core/state/adopt.c \

@@ -84,6 +84,9 @@ struct check {
         bool asks_holder : 1; /* It asks which machine answers for a VIP. */
         bool asks_fence : 1;  /* It asks a fence device about its node. */
         bool is_ping : 1;
+        bool is_request : 1;     /* It speaks to a server over the network, as a client does. */
+        bool has_thresholds : 1; /* That request may also fail because of a figure. */
+        bool is_connection : 1;  /* That request ends when the port has accepted it. */
         bool is_of_host : 1;     /* It passes whether or not a service runs. */
         bool covers_host : 1;    /* Its type is "host". No rule reads this. */
         bool runs_on_node : 1;   /* It has no result while its node is unreachable. */
@@ -317,14 +320,16 @@ struct member_probe {
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
 
-struct member_instance {   /* What else the ledger knows of the instance on a member. */
-    uint64_t former_index; /* It was started under this policy, whose definition was another. */
-    int64_t booted_ms;     /* Its node has booted then, and Ephor has not started it since. */
-    int64_t halt_again_ms; /* Its stop as a clone ended then, or is not repeated until then. */
-    uint8_t failed_halts;  /* in a row, up to FAILED_STOPS_MAX */
-    bool is_halted;        /* It is part of a clone, and Ephor has stopped it. */
-    bool was_launched;     /* Ephor has ordered its start since the boot. */
-    bool is_declared;      /* A person has said that it is stopped. */
+struct member_instance {    /* What else the ledger knows of the instance on a member. */
+    uint64_t former_index;  /* It was started under this policy, whose definition was another. */
+    int64_t booted_ms;      /* Its node has booted then, and Ephor has not started it since. */
+    int64_t halt_again_ms;  /* Its stop as a clone ended then, or is not repeated until then. */
+    int64_t restarted_ms;   /* The command of its newest restart has ended then. */
+    bool is_restart_failed; /* That command has reported a failure. */
+    uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
+    bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
+    bool was_launched;      /* Ephor has ordered its start since the boot. */
+    bool is_declared;       /* A person has said that it is stopped. */
 };
 
 struct member_more { /* More state, for members that have failed or were restarted. */

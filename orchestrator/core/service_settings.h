@@ -4,9 +4,20 @@
 #ifndef CORE_SERVICE_SETTINGS_H
 #define CORE_SERVICE_SETTINGS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as this plus 80. */
+
+/* A budget that the file sets is a hard limit, and a default one only slows a repair. The policy
+ * marks those that their values do not give away. */
+enum written_budget { WRITTEN_RESTARTS = 1, WRITTEN_MOVES = 2 };
+enum {
+    DEFAULT_RESTARTS = 3,
+    DEFAULT_RESTART_WINDOW_MS = 600000,
+    DEFAULT_MOVES = 6,
+    DEFAULT_MOVES_WINDOW_MS = 3600000,
+};
 
 /* Each row has the field, a type of config/schema/rows.h, the name in the file, and the arguments
  * of that type. */
@@ -21,7 +32,8 @@ enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as th
     X(restart_tries, INT, "restart_tries", 0, 8, .fallback = "1",                                  \
       .help = "Number of restarts of a member before the service moves.")                          \
     X(restart_budget, INT, "restart_budget", 0, 8, .fallback = "3",                                \
-      .help = "Maximum number of restarts of a member within restart_window.")                     \
+      .help = "Maximum number of restarts of a member within restart_window. If neither is set, "  \
+              "further restarts only come more slowly.")                                           \
     X(restart_window_ms, DURATION, "restart_window", SECOND, 7 * DAY, .fallback = "\"10m\"",       \
       .help = "Period for restart_budget.")                                                        \
     X(restart_grace_ms, DURATION, "restart_grace", 0, HOUR,                                        \
@@ -35,7 +47,8 @@ enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as th
       .help = "How long the preferred member must be healthy before an automatic failback.")       \
     X(moves_max, INT, "moves_max", 1, 8, .fallback = "6",                                          \
       .help = "Maximum number of automatic moves within moves_window; moves away from an "         \
-              "unreachable node are not limited. Services that belong together share one budget.") \
+              "unreachable node are not limited. Services that belong together share one budget. " \
+              "If neither is set, a service that is down still moves once a minute.")              \
     X(moves_window_ms, DURATION, "moves_window", SECOND, 7 * DAY, .fallback = "\"1h\"",            \
       .help = "Period for moves_max.")                                                             \
     X(site_wait_ms, DURATION, "site_wait", 0, DAY, .fallback = "\"30s\"",                          \
@@ -54,7 +67,20 @@ struct service_settings { /* All services with the same values share one. */
     SERVICE_SETTINGS(MEMBER)
 #undef MEMBER
     uint32_t before_timeout_ms, after_timeout_ms; /* of the hooks of a move; 0: There is none. */
+    uint32_t written_budgets;                     /* bits of enum written_budget */
     uint32_t restart_timeout_ms, start_timeout_ms, stop_timeout_ms;
 };
+
+static inline bool settings_limit_restarts(const struct service_settings *s)
+{
+    return (s->written_budgets & WRITTEN_RESTARTS) != 0 || s->restart_budget != DEFAULT_RESTARTS ||
+           s->restart_window_ms != DEFAULT_RESTART_WINDOW_MS;
+}
+
+static inline bool settings_limit_moves(const struct service_settings *s)
+{
+    return (s->written_budgets & WRITTEN_MOVES) != 0 || s->moves_max != DEFAULT_MOVES ||
+           s->moves_window_ms != DEFAULT_MOVES_WINDOW_MS;
+}
 
 #endif

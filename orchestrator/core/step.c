@@ -7,6 +7,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/plan/plan.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/outcomes.h"
@@ -116,7 +117,8 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             continue;
         struct check *check = core_check(core, (int32_t)change->check);
         struct opinion *opinion = core_change_opinion(core, check, f->opinions.controller);
-        shared_cause_note_opinion(core, opinion, change);
+        if (core->rules < RULES_EVIDENCE)
+            past_note_symptom(core, opinion, change);
         if (!opinion->is_known || opinion->state != change->state)
             opinion->since_ms = core->at_ms;
         if (opinion->attempts > 0 || change->attempts > 0)
@@ -126,7 +128,8 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
         opinion->suspect = (change->attempts > 0 ? change->suspect : 0) & 3U;
         opinion->attempts =
             change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
-        opinion->cause = (uint8_t)change->cause;
+        bool is_reported = change->is_reported && core->rules >= RULES_EVIDENCE;
+        opinion->cause = (uint8_t)(is_reported ? CAUSE_REPORTED : change->cause);
         opinion->holder = holder_of(core, change);
         if (core->rules >= RULES_HEALTH) {
             opinion->is_urgent = change->is_urgent;

@@ -23,7 +23,8 @@ enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
     X(CERTIFICATE, "certificate", "certificate problem",                                          \
       "its certificate is not valid or expires soon")                                             \
     X(LOCAL, "local", "check not run", "a problem on the controller kept the check from running") \
-    X(LOSS, "loss", "packet loss", "some packets were lost")
+    X(LOSS, "loss", "packet loss", "some packets were lost")                                      \
+    X(REPORTED, "reported", "reported by the check", "only its output tells the cause")
 
 /* A diagnosis says what is wrong, according to the results of all controllers. Its rules are in
  * diagnosis/diagnose.h. The rows have the same form as those of causes. */
@@ -55,7 +56,8 @@ enum state { STATE_OK, STATE_WARNING, STATE_CRITICAL, STATE_UNKNOWN };
     X(SSH, "no SSH", "SSH login failed",                                                          \
       "the checks of the node get answers, but a controller cannot log in")                       \
     X(LIMIT, "over limit", "threshold exceeded",                                                  \
-      "a measured value, such as disk space, is beyond its threshold")
+      "a measured value, such as disk space, is beyond its threshold")                            \
+    X(REPORTED, "reported", "check failed", "a plugin or a passive result reports a problem")
 
 /* This says how sure it is that a check fails now and then (window.h). The numbers are in the log.
  */
@@ -390,6 +392,11 @@ enum cause {
 #undef WORD
         CAUSE_COUNT
 };
+/* The check has had its result in time, and finds fault with it. */
+static inline bool cause_is_answer(enum cause cause)
+{
+    return cause == CAUSE_WRONG || cause == CAUSE_REPORTED;
+}
 enum diagnosis_kind {
 #define WORD(name, ...) DIAGNOSIS_##name,
     DIAGNOSIS_LIST(WORD)

@@ -214,9 +214,10 @@ void diagnose_node(const struct core *core, int32_t i, struct diagnosis *diagnos
 /* The cause that most of the bad give; of several the one that tells more, in this order. */
 static enum cause most_frequent(const struct check_views *sight)
 {
-    static const enum cause order[] = {CAUSE_CERTIFICATE, CAUSE_WRONG,  CAUSE_REFUSED, CAUSE_HUNG,
-                                       CAUSE_BROKEN,      CAUSE_SLOW,   CAUSE_LOSS,    CAUSE_NAME,
-                                       CAUSE_UNREACHABLE, CAUSE_SILENT, CAUSE_LOCAL};
+    static const enum cause order[] = {CAUSE_CERTIFICATE, CAUSE_WRONG,  CAUSE_REFUSED,
+                                       CAUSE_HUNG,        CAUSE_BROKEN, CAUSE_SLOW,
+                                       CAUSE_LOSS,        CAUSE_NAME,   CAUSE_UNREACHABLE,
+                                       CAUSE_SILENT,      CAUSE_LOCAL,  CAUSE_REPORTED};
     enum cause best = CAUSE_NONE;
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
         if (survey_count(sight->by_cause[order[i]]) > survey_count(sight->by_cause[best]))
@@ -245,6 +246,8 @@ static enum diagnosis_kind kind_of_cause(enum cause cause)
         return DIAGNOSIS_CERTIFICATE;
     case CAUSE_LOCAL:
         return DIAGNOSIS_ILL;
+    case CAUSE_REPORTED:
+        return DIAGNOSIS_REPORTED;
     case CAUSE_NONE:
     case CAUSE_COUNT:
         break;
@@ -363,7 +366,7 @@ void diagnose_check(const struct core *core, int32_t i, struct diagnosis *diagno
         diagnosis->kind = kind_of_bad(core, concern.node, &sight, concern.cause);
         if (check->asks_holder && diagnosis->kind == DIAGNOSIS_WRONG)
             diagnosis->kind = DIAGNOSIS_TAKEN;
-        if (diagnosis->kind == DIAGNOSIS_WRONG && concern.cause == CAUSE_WRONG &&
+        if (cause_is_answer(concern.cause) && !check->asks_holder &&
             diagnose_is_measured(core, concern.check))
             diagnosis->kind = DIAGNOSIS_LIMIT;
         if (sight.good == 0 && survey_is_lost(concern.cause))

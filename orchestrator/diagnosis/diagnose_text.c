@@ -82,6 +82,7 @@ static void add_cause(char line[DIAGNOSIS_SIZE], enum cause cause, const char *w
     case CAUSE_LOSS:
         diagnose_add_clause(line, "some packets from %s are lost", who);
         break;
+    case CAUSE_REPORTED:
     case CAUSE_NONE:
     case CAUSE_COUNT:
         diagnose_add_clause(line, "checks from %s do not succeed", who);
@@ -237,7 +238,8 @@ static void next_for_wrong(const struct core *core, const struct concern *concer
     else if (concern->cause == CAUSE_BROKEN)
         diagnose_add(next, "on %s, read the log of the service to see why it closes connections",
                      where);
-    else if (check != NULL && (check->scope == SCOPE_NODE || !check->failover))
+    else if (check != NULL &&
+             (check->scope == SCOPE_NODE || !check->failover || concern->cause == CAUSE_REPORTED))
         diagnose_add(next, "on %s, fix what the check reports; 'ephorctl why %s' shows its output",
                      where, core_check_id(core, check));
     else if (check != NULL && is_unmeasurable(core, check))
@@ -391,6 +393,7 @@ void diagnose_write_next(const struct core *core, enum diagnosis_kind kind,
             "check again in a moment; 'ephorctl cluster status' shows which controllers can check");
         break;
     case DIAGNOSIS_WRONG:
+    case DIAGNOSIS_REPORTED:
         next_for_wrong(core, concern, where, next);
         break;
     case DIAGNOSIS_LIMIT:

@@ -64,7 +64,7 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         if ((unsigned)m->changes[i]->state > STATE_UNKNOWN)
             return false;
         if ((unsigned)m->changes[i]->suspect > STATE_UNKNOWN ||
-            (unsigned)m->changes[i]->cause >= CAUSE_COUNT)
+            (unsigned)m->changes[i]->cause >= CAUSE_REPORTED)
             return false;
         changes[i].suspect = (enum state)m->changes[i]->suspect;
         changes[i].attempts = m->changes[i]->attempts;
@@ -83,6 +83,7 @@ static bool opinions_from_message(const Ephor__Opinions *m, struct fact *fact,
         changes[i].resource = m->changes[i]->resource;
         changes[i].offender_size = m->changes[i]->offender_size;
         changes[i].is_urgent = m->changes[i]->urgent;
+        changes[i].is_reported = m->changes[i]->reported;
         changes[i].is_secondary = m->changes[i]->secondary;
         changes[i].failing_percent = m->changes[i]->failing_percent;
         changes[i].failing = m->changes[i]->failing;

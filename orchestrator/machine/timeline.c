@@ -5,6 +5,7 @@
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/verdicts/controllers.h"
@@ -293,6 +294,35 @@ void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term
     machine->timeline.wall_ms = fact->wall_ms;
 }
 
+static bool is_about(const struct core *core, const struct check *check, int32_t service)
+{
+    if (check->scope == SCOPE_NODE)
+        return dependency_member_on(core, service, check->target) != NONE;
+    return service == (check->scope == SCOPE_VIP ? core_vip(core, check->target)->service
+                                                 : core_member(core, check->target)->service);
+}
+
+/* Clients meet a failure before the controllers have agreed on it, and likewise its end. */
+static void date_by_results(struct machine *machine, const Ephor__Opinions *opinions)
+{
+    const struct core *core = machine->core;
+    struct timeline *t = &machine->timeline;
+    if (core->rules < RULES_EVIDENCE || opinions->policy_index != core->policy_index)
+        return;
+    for (uint32_t i = t->count; i-- > 0 && t->events[i].index == machine->index;) {
+        int32_t service = core_find_service(core, t->events[i].service);
+        for (size_t k = 0; k < opinions->n_changes && service != NONE; k++) {
+            const Ephor__OpinionChange *change = opinions->changes[k];
+            const struct check *check = change->check < core->shape.checks
+                                            ? core_check(core, (int32_t)change->check)
+                                            : NULL;
+            if (check != NULL && check->since_ms == core->at_ms && is_about(core, check, service) &&
+                change->age_ms > t->events[i].age_ms)
+                t->events[i].age_ms = change->age_ms;
+        }
+    }
+}
+
 void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)
 {
     Ephor__Fact__BodyCase body = fact->body_case;
@@ -306,11 +336,12 @@ void timeline_end_entry(struct machine *machine, const Ephor__Fact *fact, struct
     if (((body == EPHOR__FACT__BODY_POLICY || machine->policy_index == machine->index) &&
          machine->appended.nodes == 0) ||
         body == EPHOR__FACT__BODY_SILENCE_REQUEST || body == EPHOR__FACT__BODY_REQUEST ||
-        rolling_takes(fact) || effects->settled_count > SETTLED_MAX) {
+        rolling_takes(fact) || effects->settled_count > SETTLED_MAX)
         note_services(machine, machine->index, wall_ms, effects);
-        return;
-    }
-    note_settled(machine, effects, wall_ms);
+    else
+        note_settled(machine, effects, wall_ms);
+    if (body == EPHOR__FACT__BODY_OPINIONS)
+        date_by_results(machine, fact->opinions);
 }
 
 /* ---------------------------------------------------------------- snapshots */
@@ -351,6 +382,7 @@ Ephor__Timeline *timeline_to_message(const struct machine *machine)
         to->last_entry_wall_ms = from->last_entry_wall_ms;
         to->led_until_wall_ms = from->led_until_wall_ms;
         to->stop_lease_ms = from->stop_lease_ms;
+        to->age_ms = from->age_ms;
     }
     return message;
 }
@@ -367,6 +399,7 @@ static bool read_event(const Ephor__TimelineEvent *from, struct timeline_event *
     to->last_entry_wall_ms = from->last_entry_wall_ms;
     to->led_until_wall_ms = from->led_until_wall_ms;
     to->stop_lease_ms = from->stop_lease_ms;
+    to->age_ms = from->age_ms;
     return (unsigned)from->state <= STATE_UNKNOWN && from->failing_percent < 100 &&
            text_copy(to->service, NAME_SIZE, from->service) &&
            text_copy(to->node, NAME_SIZE, from->node);

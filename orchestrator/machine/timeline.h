@@ -32,6 +32,7 @@ struct timeline_event {
     uint8_t state; /* enum state */
     bool is_planned;
     uint8_t failing_percent;
+    uint32_t age_ms; /* The first result that showed the change is so much older. */
     /* The rest describes an election. */
     bool is_reported;           /* a controller that kept running has reported led_until_wall_ms */
     uint32_t witnesses;         /* bits of the seats that were present under the previous leader */

@@ -27,7 +27,7 @@ static enum policy_form read_old_ephorctl(void)
     if (version == NULL || version[0] == '\0')
         return POLICY_FORM_CURRENT;
     for (int form = 0; form < POLICY_FORM_COUNT; form++)
-        if (strcmp(version, versions[form]) == 0)
+        if (versions[form] != NULL && strcmp(version, versions[form]) == 0)
             return (enum policy_form)form;
     log_error("http", "EPHOR_OLD_EPHORCTL='%s' is ignored: set it to 0.1.0, 0.2.0 or 0.3.0",
               version);

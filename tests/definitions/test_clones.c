@@ -217,7 +217,7 @@ TEST(it_leaves_and_avoids_a_node_whose_mount_stays_down, .rows = 2)
     cluster_run(45000);
     EXPECT_RUNNING("job n1, mount n1, ");
     cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n1");
-    EXPECT("");
+    EXPECT(_i ? "" : "restart mount n2, ");
 }
 
 TEST(a_group_leaves_the_node_whose_mount_a_follower_lacks)

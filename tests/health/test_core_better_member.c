@@ -206,22 +206,21 @@ static bool restarts(const char *node)
     return bench_order(&b, ORDER_RESTART, node) != 0;
 }
 
-TEST(a_member_that_fails_most_requests_is_restarted_ever_more_rarely)
+TEST(a_member_that_still_serves_gets_one_restart)
 {
     draft.run = RUN_ACTIVE;
     begin();
     int64_t pause_ms = service_settings(core_service(b.core, 0))->restart_window_ms / 2;
     report(1, 0, FAILING_PARTLY, 70);
-    report(1, 0, FAILING_CLEARLY, 40);
+    report(1, 0, FAILING_CLEARLY, 15);
     ck_assert(!restarts("n1"));
+    report(1, 0, FAILING_CLEARLY, 40);
+    bench_done(&b, ORDER_RESTART, "n1");
     report(1, 0, FAILING_CLEARLY, 70);
     for (int i = 0; i < 3; i++) {
-        bench_done(&b, ORDER_RESTART, "n1");
-        bench_wait(&b, (pause_ms << i) - 1000);
+        bench_wait(&b, pause_ms << i);
         ck_assert(!restarts("n1"));
-        bench_wait(&b, 1000);
     }
-    bench_done(&b, ORDER_RESTART, "n1");
     report(1, 0, FAILING_NOT, 0);
     bench_wait(&b, pause_ms - 1000);
     report(1, 0, FAILING_CLEARLY, 70);

@@ -1,4 +1,5 @@
-/* Rules 39 to 41: stale failures, members that fail alike, and failed dependencies. */
+/* Rules 9 and 39 to 41: repeated restarts, stale failures, members that fail alike, and failed
+ * dependencies. */
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/simulation/forecast.h"
@@ -6,7 +7,7 @@
 
 SUITE(.setup = draw_up, .teardown = end);
 
-enum { GRACE_MS = 4000, WINDOW_MS = 60000, DATABASE = 2 };
+enum { GRACE_MS = 4000, WINDOW_MS = 60000, FIRST_PAUSE_MS = 30000, DATABASE = 2, ON_N3 = 2 };
 
 static void cut_and_return(bool fails_meanwhile)
 {
@@ -124,53 +125,106 @@ TEST(a_failure_during_maintenance_is_checked_again)
     ck_assert_uint_eq(restarts(ON_N2), 1);
 }
 
+static void use_default_limits(void)
+{
+    service_settings(core_service(b.core, 0))->restart_window_ms = DEFAULT_RESTART_WINDOW_MS;
+    service_settings(core_service(b.core, 0))->restart_budget = DEFAULT_RESTARTS;
+}
+
+/* n1 is active, and n2 and n3 are standbys. */
 static void fail_together(void)
 {
+    draft.nodes = 3;
+    draft.members[0][2] = 3;
     begin();
-    service_settings(core_service(b.core, 0))->restart_window_ms = 10 * WINDOW_MS;
-    service_settings(core_service(b.core, 0))->restart_budget = 3;
+    use_default_limits();
     bench_ask(&b, VERB_PAUSE, "", "");
-    fails(ON_N1, CAUSE_WRONG);
-    fails(ON_N2, CAUSE_WRONG);
+    for (uint32_t i = ON_N1; i <= ON_N3; i++)
+        fails(i, CAUSE_WRONG);
+    bench_wait(&b, MANY_HOLD_MS);
     bench_ask(&b, VERB_RESUME, "", "");
     ck_assert(bench_told(&b, EVENT_HOLD, "failing-alike"));
+    bench_done(&b, ORDER_RESTART, "n1");
     bench_done(&b, ORDER_RESTART, "n2");
-}
-
-static void expect_test(int64_t pause_ms, int32_t member)
-{
-    uint32_t before = restarts(ON_N1) + restarts(ON_N2);
-    bench_wait(&b, pause_ms - 1);
-    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), before);
-    ck_assert(is_explained(RULE_ALIKE, "did not help"));
-    bench_wait(&b, 1);
-    bench_see(&b, 1, (uint32_t)member, STATE_CRITICAL, CAUSE_WRONG);
-    ck_assert_uint_eq(restarts(ON_N1) + restarts(ON_N2), before + 1);
-    bench_done(&b, ORDER_RESTART, draft.node_names[member]);
-}
-
-TEST(test_rule_40_tests_slow_down_and_leave_a_restart_for_the_cure)
-{
-    fail_together();
-    expect_test(20000, ON_N2);
-    expect_test(40000, ON_N2);
-    expect_test(80000, ON_N1);
-    expect_test(150000, ON_N1);
-    expect_test(310000, ON_N2);
-}
-
-TEST(a_repeated_test_waits_for_a_new_result, .rows = 2)
-{
-    fail_together();
     bench_wait(&b, GRACE_MS);
-    bench_wait(&b, 20000 - GRACE_MS);
-    ck_assert(restarts(ON_N2) == 1 && verdict_is_outdated(b.core, ON_N2));
-    if (_i == 0) {
-        passes(ON_N2);
+}
+
+TEST(test_rule_40_standbys_take_turns_and_the_active_member_waits_for_none)
+{
+    fail_together();
+    bench_wait(&b, FIRST_PAUSE_MS - GRACE_MS - 100);
+    ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1 && restarts(ON_N3) == 0);
+    bench_wait(&b, 100);
+    for (uint32_t i = ON_N1; i <= ON_N3; i++)
+        fails(i, CAUSE_WRONG);
+    ck_assert(restarts(ON_N1) == 2 && restarts(ON_N2) == 1 && restarts(ON_N3) == 1);
+}
+
+TEST(a_repeated_restart_waits_for_a_new_result, .rows = 2)
+{
+    fail_together();
+    bench_wait(&b, FIRST_PAUSE_MS - GRACE_MS);
+    ck_assert(restarts(ON_N1) == 1 && verdict_is_outdated(b.core, ON_N1));
+    if (_i == 0)
         passes(ON_N1);
-    }
     bench_wait(&b, RETURN_MS);
-    ck_assert_int_eq(restarts(ON_N1) + restarts(ON_N2), 1 + _i);
+    ck_assert_int_eq(restarts(ON_N1), 1 + _i);
+}
+
+static void begin_alone(void)
+{
+    draft.members[0][1] = 0;
+    begin();
+    use_default_limits();
+}
+
+static const struct {
+    enum order_result result;
+    int pauses_s[8];
+} paces[] = {{RESULT_FAILED, {2, 4, 8, 16, 32, 60, 60, 60}},
+             {RESULT_DONE, {30, 60, 60, 60, 60, 300, 60, 60}}};
+
+TEST(test_rule_9_the_only_member_is_always_tried_again, .rows = COUNT_OF(paces))
+{
+    begin_alone();
+    fails(ON_N1, CAUSE_REFUSED);
+    for (size_t i = 0; i < COUNT_OF(paces[_i].pauses_s); i++) {
+        bench_end(&b, ORDER_RESTART, "n1", paces[_i].result);
+        bench_wait(&b, paces[_i].pauses_s[i] * 1000 - 1);
+        ck_assert_uint_eq(bench_order(&b, ORDER_RESTART, "n1"), 0);
+        bench_wait(&b, 1);
+    }
+    bench_done(&b, ORDER_RESTART, "n1");
+    passes(ON_N1);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_ne(bench_order(&b, ORDER_RESTART, "n1"), 0);
+}
+
+static const struct {
+    enum cause cause;
+    bool is_written;
+    int64_t wait_ms;
+} fourth_failures[] = {
+    {CAUSE_REFUSED, false, 0}, {CAUSE_BROKEN, false, 5000}, {CAUSE_REFUSED, true, 540000}};
+
+TEST(only_a_written_budget_is_a_hard_limit, .rows = COUNT_OF(fourth_failures))
+{
+    begin_alone();
+    service_settings(core_service(b.core, 0))->written_budgets =
+        fourth_failures[_i].is_written ? WRITTEN_RESTARTS : 0;
+    for (int i = 0; i < DEFAULT_RESTARTS; i++) {
+        fails(ON_N1, CAUSE_REFUSED);
+        bench_done(&b, ORDER_RESTART, "n1");
+        passes(ON_N1);
+        bench_wait(&b, 20000);
+    }
+    fails(ON_N1, fourth_failures[_i].cause);
+    if (fourth_failures[_i].wait_ms > 0) {
+        bench_wait(&b, fourth_failures[_i].wait_ms - 1000);
+        ck_assert_uint_eq(restarts(ON_N1), DEFAULT_RESTARTS);
+        bench_wait(&b, 1000);
+    }
+    ck_assert_uint_eq(restarts(ON_N1), DEFAULT_RESTARTS + 1);
 }
 
 TEST(a_restart_that_waited_for_its_budget_waits_for_a_new_result)
@@ -187,32 +241,18 @@ TEST(a_restart_that_waited_for_its_budget_waits_for_a_new_result)
     bench_done(&b, ORDER_RESTART, "n2");
 }
 
-TEST(a_standby_that_is_still_starting_is_left_alone)
+TEST(a_recovery_elsewhere_repeats_the_restart_at_once, .rows = 2)
 {
-    fail_together();
-    fails(ON_N2, CAUSE_REFUSED);
-    bench_wait(&b, WINDOW_MS);
-    ck_assert_uint_eq(restarts(ON_N2), 1);
-}
-
-TEST(a_sign_that_the_cause_has_ended_repeats_the_test, .rows = 3)
-{
-    enum { RECOVERY, SYMPTOM, UNRELATED_RECOVERY };
+    enum { OTHER = 3 };
     draft.services = 2;
     draft.members[1][0] = 2;
     fail_together();
-    expect_test(20000, ON_N2);
-    bench_wait(&b, _i == UNRELATED_RECOVERY ? ALIKE_MS : GRACE_MS);
-    if (_i == SYMPTOM) {
-        fails(ON_N1, CAUSE_HUNG);
-    } else {
-        fails(DATABASE, CAUSE_REFUSED);
-        passes(DATABASE);
-    }
-    ck_assert_uint_eq(restarts(ON_N2), 2);
-    fails(ON_N2, CAUSE_WRONG);
-    ck_assert_uint_eq(restarts(ON_N2), _i == UNRELATED_RECOVERY ? 2 : 3);
-    ck_assert_uint_eq(restarts(ON_N1), 0);
+    fails(OTHER, CAUSE_REFUSED);
+    if (_i == 0) /* Both have failed at the same time. */
+        core_service(b.core, 0)->state_since_ms = b.at_ms;
+    passes(OTHER);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_int_eq(restarts(ON_N1), 2 - _i);
 }
 
 /* Otherwise it would end at the next review, which comes sooner on a restarted controller. */
@@ -238,15 +278,14 @@ TEST(after_a_cure_the_others_are_restarted_if_they_still_fail, .rows = 2)
     fail_together();
     passes(ON_N2);
     if (_i)
-        fails(ON_N1, CAUSE_WRONG);
+        fails(ON_N3, CAUSE_WRONG);
     else
-        passes(ON_N1);
-    ck_assert_int_eq(restarts(ON_N1), _i);
-    ck_assert(!leaves("n1"));
+        passes(ON_N3);
+    ck_assert_int_eq(restarts(ON_N3), _i);
 }
 
 static const struct {
-    enum cause standby, active;
+    enum cause first, second;
     int64_t apart_ms;
     uint32_t restarts;
 } likenesses[] = {
@@ -255,18 +294,44 @@ static const struct {
     {CAUSE_REFUSED, CAUSE_REFUSED, 0, 1},
 };
 
-TEST(only_a_like_failure_holds_the_active_member, .rows = COUNT_OF(likenesses))
+TEST(only_a_like_failure_holds_another_standby, .rows = COUNT_OF(likenesses))
 {
+    draft.nodes = 3;
+    draft.members[0][2] = 3;
     begin();
-    service_settings(core_service(b.core, 0))->restart_window_ms = 10 * WINDOW_MS;
-    fails(ON_N2, likenesses[_i].standby);
+    use_default_limits();
+    fails(ON_N2, likenesses[_i].first);
     bench_done(&b, ORDER_RESTART, "n2");
     bench_wait(&b, likenesses[_i].apart_ms);
-    fails(ON_N1, likenesses[_i].active);
-    ck_assert_uint_eq(restarts(ON_N1), likenesses[_i].restarts);
+    fails(ON_N3, likenesses[_i].second);
+    ck_assert_uint_eq(restarts(ON_N3), likenesses[_i].restarts);
 }
 
-TEST(a_forecast_restarts_like_members_in_turn)
+TEST(a_broken_standby_does_not_delay_the_active_member)
+{
+    begin();
+    use_default_limits();
+    fails(ON_N2, CAUSE_WRONG);
+    bench_done(&b, ORDER_RESTART, "n2");
+    bench_wait(&b, 2 * GRACE_MS);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_second_crash_within_a_minute_moves_the_service, .rows = 2)
+{
+    begin();
+    use_default_limits();
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    passes(ON_N1);
+    bench_wait(&b, _i ? 59000 : 60000);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_int_eq(leaves("n1"), _i);
+    ck_assert_int_eq(restarts(ON_N1), 2 - _i);
+}
+
+TEST(a_forecast_restarts_the_active_member_without_waiting)
 {
     const struct forecast forecast = {.wishes = {{FORECAST_FAIL, 0, 1}, {FORECAST_FAIL, 0, 0}},
                                       .count = 2,
@@ -274,7 +339,7 @@ TEST(a_forecast_restarts_like_members_in_turn)
     begin();
     ck_assert(forecast_run(b.core, &forecast, &b.effects, NULL, NULL));
     int64_t at_ms = core_member_more(b.core, core_member(b.core, ON_N1))->restarts.at_ms[0];
-    ck_assert_int_eq(at_ms, core_member(b.core, ON_N2)->since_ms);
+    ck_assert_int_lt(at_ms, core_member(b.core, ON_N2)->since_ms);
 }
 
 static enum dependency_kind tie_kind;
@@ -339,14 +404,14 @@ TEST(a_dependency_explains_no_crash_and_no_later_failure, .rows = 8)
     ck_assert_uint_eq(restarts(ON_N1), tie_kind != DEPENDENCY_REQUIRES);
 }
 
-TEST(a_member_that_exits_without_its_dependency_keeps_a_restart)
+TEST(a_member_that_exits_without_its_dependency_has_no_pause_after_its_return)
 {
     begin_with_database(0);
     fails(DATABASE, CAUSE_REFUSED);
     fails(ON_N1, CAUSE_REFUSED);
     fails(ON_N2, CAUSE_REFUSED);
     bench_done(&b, ORDER_RESTART, "n1");
-    bench_wait(&b, WINDOW_MS / 2);
+    bench_wait(&b, FIRST_PAUSE_MS / 2);
     ck_assert_uint_eq(restarts(ON_N1), 1);
     passes(DATABASE);
     fails(ON_N1, CAUSE_REFUSED);

@@ -149,8 +149,10 @@ TEST(an_unmeasured_member_stands_in_for_one_without_restarts, .rows = 2)
     core_service(b.core, 0)->can_promote = _i;
     bench_see(&b, 1, ON_N2, STATE_UNKNOWN, CAUSE_LOCAL);
     fails(ON_N1, CAUSE_REFUSED);
-    for (int i = 0; i < 2; i++)
-        bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    ck_assert(!core_is_fit(b.core, ON_N2, NULL));
+    bench_wait(&b, 30000);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
     ck_assert_int_eq(core_is_fit(b.core, ON_N2, NULL), !_i);
     if (_i)
         return;

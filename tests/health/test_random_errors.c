@@ -98,8 +98,8 @@ static bool run_check(uint32_t check, uint32_t controller, bool is_extra)
     do {
         uint8_t failing = job->window.failing, percent = job->window.percent;
         uint32_t attempt = job->damping.attempt;
-        if (w.controllers > 1)
-            s.weight = s.is_extra ? SAMPLE_DECIDES : SAMPLE_ALERTS;
+        s.is_shared = w.controllers > 1;
+        s.is_deciding = job->damping.criticals + 1 >= FALL;
         s.is_failure = fails_at_random(&w.random, w.per_mille[check]);
         s.is_down = job->damping.state == STATE_CRITICAL;
         enum state state = s.is_failure ? STATE_CRITICAL : STATE_OK;

@@ -6,11 +6,8 @@
 
 #include <string.h>
 
-static const struct sample http = {.duration_us = 2000,
-                                   .weight = SAMPLE_DECIDES,
-                                   .repeats = 20,
-                                   .may_repeat = true,
-                                   .may_shorten = true};
+static const struct sample http = {
+    .duration_us = 2000, .is_shared = true, .repeats = 20, .may_repeat = true, .may_shorten = true};
 
 /* A beat succeeds (.), fails (X), or fails while the target is down (D). A retry succeeds (,),
  * fails (x), or succeeds while the target is down (r). A ping loses one of three packets (L). */
@@ -61,24 +58,22 @@ enum { TIMEOUT_US = 5000000 };
 
 static const struct {
     int64_t error_us, failure_us; /* the durations of an earlier random error, and of the failure */
-    enum sample_weight weight;
+    bool is_shared;
     int held, repeats;
     bool is_believed, is_of_node;
 } failures[] = {
-    {0, 2000, SAMPLE_ALONE, .repeats = 20},
-    {0, 2000, SAMPLE_ALERTS, .repeats = 20},
-    {0, 2000, SAMPLE_DECIDES, 5, .repeats = 20},
-    {0, 2000, SAMPLE_DECIDES, .is_believed = true},
-    {0, 50000, SAMPLE_DECIDES, 1, .repeats = 20},
-    {0, 50001, SAMPLE_DECIDES, 0, .repeats = 20},
-    {0, 250001, SAMPLE_ALONE, .repeats = 0},
-    {2000, 2000, SAMPLE_ALONE, .repeats = 20},
-    {2000, 2000, SAMPLE_ALERTS, 8, 20, .is_believed = true},
-    {2000, 50000, SAMPLE_DECIDES, 5, .repeats = 20},
-    {2000, TIMEOUT_US, SAMPLE_DECIDES, .repeats = 0},
-    {TIMEOUT_US, TIMEOUT_US, SAMPLE_DECIDES, 4, .repeats = 20},
-    {TIMEOUT_US, TIMEOUT_US, SAMPLE_ALONE, .repeats = 20},
-    {TIMEOUT_US, TIMEOUT_US, SAMPLE_DECIDES, .is_of_node = true},
+    {0, 2000, false, .repeats = 20},
+    {0, 2000, true, .repeats = 20},
+    {0, 2000, true, .is_believed = true},
+    {0, 50001, true, 0, .repeats = 20},
+    {0, 250001, false, .repeats = 0},
+    {2000, 2000, false, .repeats = 20},
+    {2000, 2000, true, 8, 20, .is_believed = true},
+    {2000, 50000, true, 5, .repeats = 20},
+    {2000, TIMEOUT_US, true, .repeats = 0},
+    {TIMEOUT_US, TIMEOUT_US, true, 4, .repeats = 20},
+    {TIMEOUT_US, TIMEOUT_US, false, .repeats = 20},
+    {TIMEOUT_US, TIMEOUT_US, true, .is_of_node = true},
 };
 
 TEST(a_real_failure_is_hardly_delayed, .rows = COUNT_OF(failures))
@@ -89,7 +84,7 @@ TEST(a_real_failure_is_hardly_delayed, .rows = COUNT_OF(failures))
     play(&w, s, "X", s.duration_us > 0);
     play(&w, http, ",", 1);
     s.duration_us = failures[_i].failure_us;
-    s.weight = failures[_i].weight;
+    s.is_shared = failures[_i].is_shared;
     s.is_believed = failures[_i].is_believed;
     s.is_of_node = failures[_i].is_of_node;
     s.is_failure = true;
@@ -98,6 +93,25 @@ TEST(a_real_failure_is_hardly_delayed, .rows = COUNT_OF(failures))
         ck_assert_int_eq(window_wants_repetition(&w, 500000), i < failures[_i].repeats);
         ck_assert(i >= failures[_i].repeats || w.run.repeat_us <= 54000);
     }
+}
+
+static const struct {
+    const char *results;
+    int times, failures; /* So many in a row change the opinion. */
+} slow_errors[] = {{".", 30, 3}, {"X,..........", 1, 9}, {"X,..", 30, 17}};
+
+TEST(slow_answers_that_fail_at_random_need_a_longer_run, .rows = COUNT_OF(slow_errors))
+{
+    struct window w = {.length = 0};
+    struct sample s = {.duration_us = 300000, .repeats = 20, .may_repeat = true};
+    int seen = 0, count = 0;
+    play(&w, s, slow_errors[_i].results, slow_errors[_i].times);
+    s.is_failure = true;
+    for (; seen < 3; count++) {
+        s.is_deciding = seen == 2;
+        seen += !window_add(&w, &s);
+    }
+    ck_assert_int_eq(count, slow_errors[_i].failures);
 }
 
 TEST(a_share_is_clear_only_while_peers_could_have_shown_theirs)
@@ -144,7 +158,7 @@ static void add_random(struct window *w, uint64_t *random, uint32_t per_mille)
 {
     struct sample s = http;
     s.is_failure = fails_at_random(random, per_mille);
-    s.is_extra = w->run.results > 0;
+    s.is_extra = s.is_early = w->run.results > 0;
     window_add(w, &s);
 }
 

@@ -157,7 +157,7 @@ TEST(brief_outages_name_all_restarts_and_can_be_acknowledged)
     for (int i = 0; i < 3; i++)
         fail_briefly(22);
     ASSERT_CONTAINS(pager.title, "it flaps: down 3 times");
-    ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n2 3 times");
+    ASSERT_CONTAINS(pager.details, "What Ephor did: restarted web on n1 3 times");
     confirm_link(&pager);
     for (int i = 0; i < 5; i++)
         fail_briefly(22);

@@ -54,6 +54,7 @@ static void arrange(const struct obstacle *row)
     member->verdict = STATE_CRITICAL;
     member->step = row->is_restarting ? STEP_CONFIRMING : STEP_IDLE;
     more->tries = row->tries;
+    more->instance.restarted_ms = row->tries > 0 ? b.at_ms - 1 : 0;
     if (row->restarted_ago_ms > 0)
         budget_spend(&more->restarts, b.at_ms - row->restarted_ago_ms);
     if (row->has_leftover)
@@ -83,7 +84,7 @@ static const struct obstacle of_rules[] = {
     {"commands", .is_node_busy = true},
     {NULL, .has_just_returned = true},
     {"returned a moment ago", .has_just_returned = true, .is_standby = true},
-    {"1 of 1 times", .tries = 1},
+    {"try 1 has not helped", .tries = 1},
     {NULL, .restarted_ago_ms = WINDOW_MS},
     {"all 1 restarts", .restarted_ago_ms = WINDOW_MS - 1},
     {"allows no restarts", .has_no_budget = true},

@@ -1,7 +1,9 @@
 /* The digests here are what "config diff --json" of the releases prints as file_digest, with all
  * plugins in the first folder of plugins.path. If one changes, the ephorctl of that release can no
  * longer apply a file: add a form. */
+#include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_forms.h"
+#include "orchestrator/machine/policy/policy_message.h"
 
 #include "tests/harness/harness.h"
 #include "tests/unit/conf_fixture.h"
@@ -18,7 +20,7 @@ static const struct {
     {SMALL, POLICY_FORM_0_2, "838aafedb9e303e902f5b6b25e34fbc5"},
     {SMALL, POLICY_FORM_CURRENT, "5b2d963100daca5d838aafedb9e303e902f5b6b25e34fbc5"},
     {COMPLETE, POLICY_FORM_0_2, "5bb00d343233569d5944d3a976abe948"},
-    {COMPLETE, POLICY_FORM_CURRENT, "8eacf0b08982ddf75bb00d343233569d5944d3a976abe948"},
+    {COMPLETE, POLICY_FORM_0_4, "8eacf0b08982ddf75bb00d343233569d5944d3a976abe948"},
 };
 
 static const char *const of_other_files[] = {
@@ -57,6 +59,25 @@ TEST(digests_of_the_releases_are_recognised, .rows = COUNT_OF(recorded))
     policy_digest_in_form(policy, recorded[_i].form, digest);
     ck_assert_str_eq(digest, recorded[_i].digest);
     ck_assert(policy_has_file_digest(policy, digest));
+}
+
+TEST(a_budget_that_is_written_with_its_default_is_marked, .rows = 2)
+{
+    static const char *const budgets[] = {"restart_budget = 3;", "moves_max = 6;"};
+    static const char format[] =
+        "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; transport = \"local\"; }; };"
+        "checks : { c : { type = \"tcp\"; port = 1; }; };"
+        "services : { s : { members = ( { node = \"a\"; } ); checks = [ \"c\" ]; %s }; };";
+    char text[sizeof(format) + NAME_SIZE], plain[DIGEST_SIZE], digest[DIGEST_SIZE];
+    text_format(text, sizeof(text), format, "");
+    conf_test_must_load_text(&file, text);
+    ck_assert_uint_eq(conf_policy(file.conf)->services[0]->written_budgets, 0);
+    policy_digest(conf_packed(file.conf), plain);
+    text_format(text, sizeof(text), format, budgets[_i]);
+    conf_test_must_load_text(&file, text);
+    ck_assert_uint_eq(conf_policy(file.conf)->services[0]->written_budgets, 1U << _i);
+    policy_digest_in_form(conf_packed(file.conf), POLICY_FORM_0_4, digest);
+    ck_assert_str_eq(digest, plain);
 }
 
 TEST(digests_of_other_files_are_refused, .rows = COUNT_OF(of_other_files))

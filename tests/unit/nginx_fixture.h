@@ -64,6 +64,7 @@ static inline void write_config(void)
         "  location = /cookie { if ($http_cookie = 'sid=1') { return 200 'welcome'; }\n"
         "    add_header Set-Cookie 'sid=1; Path=/' always; return 302 /cookie; }\n"
         "  location = /closed { return 401; }\n"
+        "  location = /limited { return 429; }\n"
         "  location = /certificate { return 496; }\n"
         "  location = /sent { return 302 /asked; }\n"
         "  location = /elsewhere { return 302 http://127.0.0.2:$server_port/; }\n"

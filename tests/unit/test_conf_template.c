@@ -195,8 +195,9 @@ TEST(secrets_of_before_are_still_given)
     "  d : { address = \"10.0.0.4\"; checks = [ \"own\" ]; };\n"                              \
     "};\n"
 
-#define CHECK(name, apply) \
-    name " : { scope = \"node\"; command = [ \"x\" ]; apply = [ " apply " ]; };\n"
+#define CHECK(name, apply)                                                                      \
+    name " : { scope = \"node\"; failover = true; command = [ \"x\" ]; apply = [ " apply " ]; " \
+         "};\n"
 
 /* The nodes that have the check, by their first letters. */
 static const char *found(const char *name, char nodes[8])

@@ -4,7 +4,9 @@
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/machine/policy/policy_message.h"
+#include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/machine/policy/policy_source.h"
 #include "tests/harness/harness.h"
 
@@ -56,8 +58,12 @@ static void assert_shown(struct conf *conf, bool is_exact, const char *part)
     Ephor__Policy policy = *conf_policy(conf);
     policy_digest(conf_packed(conf), digest);
     assert_text(&policy, digest, true, is_exact ? part : "labels : { port = \"2\"; };");
-    policy.source.len = 0;
-    assert_text(&policy, digest_of_expansion(digest), is_exact, part);
+    ProtobufCBinaryData old = policy_in_form(conf_packed(conf), POLICY_FORM_0_2);
+    struct arena arena = {.blocks = NULL};
+    policy_digest(&old, digest);
+    assert_text(policy_unpack(&old, &arena), digest, is_exact, part);
+    arena_close(&arena);
+    free(old.data);
     conf_free(conf);
 }
 

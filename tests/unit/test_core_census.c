@@ -157,7 +157,8 @@ TEST(test_observers_alone_make_it_known)
 
 /* ---------------------------------------------------------------- doubts */
 
-TEST(test_doubts_of_all_add_up)
+/* A census does not say why they fail, so it may be a blip. */
+TEST(test_doubts_of_observers_wait_for_their_retries)
 {
     gather("VVV");
     check_of(0)->fall = 4;
@@ -166,12 +167,10 @@ TEST(test_doubts_of_all_add_up)
         .watchers = 2, .critical = 2, .unconfirmed = 2, .answers = 2, .thought = STATE_OK});
     ck_assert(core_is_doubted(b.core, 0));
     ck_assert_uint_eq(b.effects.touched_count, 1);
-    ck_assert_int_eq(verdict(), STATE_OK);
-    bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1); /* three of five, and three answers */
-    ck_assert_int_eq(verdict(), STATE_OK);
+    bench_doubt(&b, 1, 0, STATE_OK, STATE_CRITICAL, 1); /* three of five */
     census((struct crowd){
-        .watchers = 2, .critical = 2, .unconfirmed = 2, .answers = 3, .thought = STATE_OK});
-    ck_assert_int_eq(verdict(), STATE_CRITICAL);
+        .watchers = 2, .critical = 2, .unconfirmed = 2, .answers = 6, .thought = STATE_OK});
+    ck_assert_int_eq(verdict(), STATE_OK);
     census((struct crowd){.watchers = 2, .critical = 2}); /* now they are sure */
     ck_assert_uint_eq(b.effects.touched_count, 1);
     ck_assert_int_eq(verdict(), STATE_CRITICAL);
@@ -196,16 +195,19 @@ TEST(test_a_doubt_of_few_is_withdrawn)
     ck_assert(!core_is_doubted(b.core, 0));
 }
 
-TEST(test_doubts_of_observers_alone_need_as_many_answers)
+TEST(test_recoveries_of_observers_alone_need_as_many_answers)
 {
     gather("VVV");
-    check_of(0)->fall = 9;
+    check_of(0)->rise = 9;
+    for (uint32_t seat = 1; seat <= 3; seat++)
+        bench_say(&b, seat, 0, STATE_CRITICAL);
     census((struct crowd){
-        .watchers = 8, .critical = 8, .unconfirmed = 8, .answers = 8, .thought = STATE_OK});
-    ck_assert_int_eq(verdict(), STATE_OK); /* eight of eleven, and what they think is another */
+        .watchers = 8, .ok = 8, .unconfirmed = 8, .answers = 8, .thought = STATE_CRITICAL});
+    ck_assert_int_eq(verdict(),
+                     STATE_CRITICAL); /* eight of eleven, and what they think is another */
     census((struct crowd){
-        .watchers = 8, .critical = 8, .unconfirmed = 8, .answers = 9, .thought = STATE_OK});
-    ck_assert_int_eq(verdict(), STATE_CRITICAL);
+        .watchers = 8, .ok = 8, .unconfirmed = 8, .answers = 9, .thought = STATE_CRITICAL});
+    ck_assert_int_eq(verdict(), STATE_OK);
 }
 
 /* How many answers it takes hangs on what was agreed before: nothing, here. */

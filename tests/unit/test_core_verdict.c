@@ -99,7 +99,7 @@ TEST(test_a_node_that_is_down_takes_its_members_with_it)
     bench_say(&b, 1, 2, STATE_CRITICAL);
     ck_assert_int_eq(core_node(b.core, 0)->verdict, STATE_CRITICAL);
     ck_assert_int_eq(core_member(b.core, 0)->verdict, STATE_CRITICAL);
-    ck_assert(bench_told(&b, EVENT_MEMBER, "node n1 is down"));
+    ck_assert(bench_told(&b, EVENT_MEMBER, "of node n1 fails"));
     ck_assert(bench_told(&b, EVENT_DECISION, "rule 12, move"));
 }
 

@@ -166,6 +166,11 @@ TEST(a_refused_login_says_nothing_about_the_site)
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 401");
 }
 
+TEST(a_server_that_asks_for_fewer_requests_serves)
+{
+    ASSERT_OBSERVED(ask_for("/limited", "", NULL, 0), WARNING, "status", "HTTP 429");
+}
+
 TEST(the_whole_page_is_searched)
 {
     ASSERT_OBSERVED(ask_for("/big", "Imprint", NULL, 0), OK, "", "HTTP 200");

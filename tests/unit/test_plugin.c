@@ -236,18 +236,36 @@ TEST(causes_from_what_plugins_print)
          EPHOR__CAUSE__CAUSE_WRONG},
         {1, "", "TCP WARNING - 1.023 second response time on 10.0.0.1 port 80",
          EPHOR__CAUSE__CAUSE_SLOW},
-        {2, "", "CRITICAL - load average: 90.1\nConnection refused", EPHOR__CAUSE__CAUSE_WRONG},
+        {2, "", "[CRITICAL] - ok=0, critical=1\n\tConnection refused", EPHOR__CAUSE__CAUSE_REFUSED},
         {2, "body", "HTTP 200, but 'refused' is not in the body", EPHOR__CAUSE__CAUSE_WRONG},
         {3, "refusal", "HTTP 401", EPHOR__CAUSE__CAUSE_WRONG},
         {3, "not-found", "no such program", EPHOR__CAUSE__CAUSE_LOCAL},
-        {3, "", "UNKNOWN: usage", EPHOR__CAUSE__CAUSE_WRONG},
+        {3, "", "UNKNOWN: usage", EPHOR__CAUSE__CAUSE_REPORTED},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct observation o = {.state = cases[i].state};
+        struct observation o = {.state = cases[i].state, .has_known_words = true};
         text_copy(o.reason, sizeof(o.reason), cases[i].reason);
         text_copy(o.output, sizeof(o.output), cases[i].output);
         ck_assert_msg(cause_of(&o) == cases[i].cause, "'%s' is cause %d", o.output, cause_of(&o));
+        o.has_known_words = false;
+        ck_assert(o.reason[0] != '\0' || o.state == EPHOR__STATE__STATE_OK ||
+                  cause_of(&o) == EPHOR__CAUSE__CAUSE_REPORTED);
     }
+}
+
+static const struct {
+    char *argv[2];
+    bool is_known;
+} programs[] = {{{"/usr/lib/nagios/plugins/check_tcp", "-p"}, true},
+                {{"/usr/bin/sudo", "/usr/lib/nagios/plugins/check_icmp"}, true},
+                {{"/usr/lib/nagios/plugins/check_nrpe", "check_ping"}, false},
+                {{"/usr/local/bin/check_tcp_backlog", "-w"}, false}};
+
+TEST(only_network_plugins_have_known_words, .rows = COUNT_OF(programs))
+{
+    char *argv[] = {programs[_i].argv[0], programs[_i].argv[1]};
+    ck_assert_int_eq(cause_knows_words(&(Ephor__Check){.n_argv = 2, .argv = argv}),
+                     programs[_i].is_known);
 }
 
 TEST(debian_plugins_run_unchanged,

@@ -16,7 +16,7 @@ static const char BASE[] =
     "checks : {\n"
     "  http : { type = \"http\"; url = \"http://$ADDRESS$/\"; interval = \"5s\"; };\n"
     "  port : { type = \"tcp\"; port = 25; };\n"
-    "  up : { scope = \"node\"; command = [ \"/bin/ping\", \"$ADDRESS$\" ]; };\n"
+    "  up : { scope = \"node\"; failover = true; command = [ \"/bin/ping\", \"$ADDRESS$\" ]; };\n"
     "  answers : { type = \"http\"; scope = \"vip\"; url = \"http://$VIP$/\"; }; };\n"
     "vips : { front : { address = \"10.0.0.100\"; interface = \"eth0\"; }; };\n"
     "services : {\n"

@@ -318,6 +318,22 @@ TEST(a_share_of_failures_lowers_the_uptime, .rows = 2)
     ck_assert_double_eq(archive_uptime(returns.archive, ARCHIVE_SERVICE, web, ARCHIVE_DAY), uptime);
 }
 
+TEST(an_outage_counts_from_its_first_result_to_its_last)
+{
+    Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    pass(MINUTE_MS);
+    change.state = EPHOR__STATE__STATE_CRITICAL;
+    change.age_ms = 16000;
+    agree(WEB_ON_N1, change);
+    pass(10000);
+    change.state = EPHOR__STATE__STATE_OK;
+    change.age_ms = 3000;
+    agree(WEB_ON_N1, change);
+    pass(MINUTE_MS);
+    assert_everywhere("web", (struct expected){.down_ms = 23000, .outages = 1});
+}
+
 TEST(an_expiring_certificate_is_no_outage)
 {
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;

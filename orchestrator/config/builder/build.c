@@ -15,6 +15,7 @@
 #include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/core/service_settings.h"
 #include "orchestrator/machine/discovery/blanks.h"
 #include "orchestrator/machine/discovery/discovered_services.h"
 #include "orchestrator/machine/policy/policy_pack.h"
@@ -339,6 +340,11 @@ static void add_service_checks(struct build *build, const Ephor__Service *servic
 }
 
 /* from: NULL for one that says nothing of itself. */
+static bool is_written_as(const struct conf_scope *scope, const char *name, uint32_t value)
+{
+    return conf_setting(scope, name)->file != NULL && conf_setting_u32(scope, name) == value;
+}
+
 static Ephor__Service *build_service(struct build *build, const struct conf_value *from)
 {
     struct conf_scope scope = conf_scope_of(build->doc, "services.*", from);
@@ -346,6 +352,10 @@ static Ephor__Service *build_service(struct build *build, const struct conf_valu
     ephor__service__init(service);
     service->run = (Ephor__RunMode)conf_service_run(&scope);
     fill_settings(service, &scope);
+    if (from == NULL || from->parent == conf_doc_map(build->doc, "services"))
+        service->written_budgets =
+            (is_written_as(&scope, "restart_budget", DEFAULT_RESTARTS) ? WRITTEN_RESTARTS : 0) |
+            (is_written_as(&scope, "moves_max", DEFAULT_MOVES) ? WRITTEN_MOVES : 0);
     conf_build_steps(build->conf, from, service);
     return service;
 }

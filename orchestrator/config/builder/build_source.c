@@ -166,7 +166,8 @@ static void put_selected(struct writer *w, const struct conf_scope *scope,
     }
 }
 
-/* The fast profile, some types of checks and discovered nodes have defaults of their own. */
+/* The fast profile, some types of checks and discovered nodes have defaults of their own. A
+ * budget is a hard limit once it is written. */
 static bool is_default(const struct writer *w, const struct conf_scope *scope,
                        const struct conf_row *row, const char *value)
 {
@@ -176,6 +177,9 @@ static bool is_default(const struct writer *w, const struct conf_scope *scope,
         return scope->own->parent == conf_doc_map(w->doc, "nodes");
     if (strcmp(row->path, "services.*.allow_empty") == 0)
         return scope->own->parent == conf_doc_map(w->doc, "services");
+    if (strcmp(row->path, "services.*.restart_budget") == 0 ||
+        strcmp(row->path, "services.*.moves_max") == 0)
+        return scope->own->parent != conf_doc_map(w->doc, "services");
     const struct kind_settings *kind = strcmp(row->path, "checks.*.timeout") == 0
                                            ? kinds_settings(conf_setting_text(scope, "type"))
                                            : NULL;

@@ -1,6 +1,6 @@
-/* Disks fill up and load rises on all nodes alike. If such a check can fail over, it leaves no
- * member to take over, and turns a warning into an outage. Because failover = true is the default,
- * which existing files rely on, the configuration only warns about it. */
+/* People add a check of a disk or a backup in order to be told, and do not expect it to move their
+ * services. Because failover = true is the default, which existing files rely on, the configuration
+ * only warns about it. */
 #include "orchestrator/config/rules/rules.h"
 
 #include "orchestrator/base/text.h"
@@ -10,6 +10,9 @@
 enum { COMMAND_SIZE = 2048, PROGRAM_SIZE = 256 };
 
 static const char disk[] = "a full disk", load[] = "a high load", memory[] = "a lack of memory";
+
+/* This is expected of the check of a service, but not of that of a node. */
+static const char any[] = "its failure";
 
 struct watched {
     const char *name, *condition;
@@ -69,10 +72,11 @@ static const char *find_undecided(const struct conf_doc *doc, const struct conf_
         if (strcmp(type, types[i].name) == 0)
             return types[i].condition;
     if (strcmp(type, "plugin") != 0)
-        return NULL;
+        return strcmp(type, "passive") == 0 || strcmp(type, "file") == 0 ? any : NULL;
     append_words(command, conf_setting(&scope, "command"));
     append_words(command, conf_setting(&scope, "args"));
-    return conf_resource_condition(command);
+    const char *condition = conf_resource_condition(command);
+    return condition == NULL ? any : condition;
 }
 
 struct search {
@@ -83,13 +87,14 @@ struct search {
 
 /* Each check is reported once, with the first node or service that uses it. */
 static void warn_about_checks_of(const struct search *search, const struct conf_value *user,
-                                 const char *before, const char *after)
+                                 bool is_surprising, const char *before, const char *after)
 {
     const struct conf_value *names = conf_value_child(user, "checks");
     CONF_EACH_TEXT(name, names)
     {
         const struct conf_value *check = conf_value_child(search->checks, name->text);
-        if (search->conditions[check->order] == NULL)
+        if (search->conditions[check->order] == NULL ||
+            (search->conditions[check->order] == any && !is_surprising))
             continue;
         conf_warn(search->issues, check,
                   "%s would %s '%s'%s; set failover = false to only report it, or failover = true "
@@ -97,6 +102,30 @@ static void warn_about_checks_of(const struct search *search, const struct conf_
                   search->conditions[check->order], before, user->name, after);
         search->conditions[check->order] = NULL;
     }
+}
+
+/* Returns a flag for each node, by its order. */
+static const bool *find_acting_nodes(struct conf_doc *doc)
+{
+    const struct conf_value *nodes = conf_doc_map(doc, "nodes");
+    bool *acts = conf_arena_take(doc->arena, (nodes == NULL ? 0 : nodes->count) + 1);
+    CONF_EACH_GROUP(service, conf_doc_map(doc, "services"))
+    {
+        struct conf_scope scope = conf_scope_of(doc, "services.*", service);
+        const struct conf_value *members = conf_value_child(service, "members");
+        if (members == NULL || members->count < 2 ||
+            strcmp(conf_setting_text(&scope, "mode"), "act") != 0)
+            continue;
+        CONF_EACH_GROUP(member, members)
+        {
+            const struct conf_value *name = conf_value_child(member, "node");
+            const struct conf_value *node =
+                name == NULL ? NULL : conf_value_child(nodes, name->text);
+            if (node != NULL)
+                acts[node->order] = true;
+        }
+    }
+    return acts;
 }
 
 void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc)
@@ -113,12 +142,13 @@ void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc)
     }
     if (!has_any)
         return;
+    const bool *acts = find_acting_nodes(doc);
     CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
-    warn_about_checks_of(&search, node, "mark node", " as down and move its services");
+    warn_about_checks_of(&search, node, acts[node->order], "move the services away from node", "");
     CONF_EACH_GROUP(service, conf_doc_map(doc, "services"))
     {
         struct conf_scope scope = conf_scope_of(doc, "services.*", service);
         if (strcmp(conf_setting_text(&scope, "mode"), "act") == 0)
-            warn_about_checks_of(&search, service, "restart or move service", "");
+            warn_about_checks_of(&search, service, false, "restart or move service", "");
     }
 }

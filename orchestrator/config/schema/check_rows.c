@@ -74,15 +74,17 @@ const struct conf_row conf_check_rows[] = {
     TEXT("checks.*.observers", OBSERVERS, 8, .flags = CONF_IN_DEFAULTS, .fallback = "\"none\"",
          .help = "Observers that run the check as well: \"none\", \"all\" or a number of them. "
                  "\"auto\": they share the work of the controllers."),
-    BOOL("checks.*.confirm", .flags = CONF_IN_DEFAULTS, .fallback = "true", FIELD(Check, confirm),
-         .help = "If true, a result that contradicts the agreed state makes all controllers run "
-                 "the check immediately, and their results are added up for fall and rise."),
+    BOOL(
+        "checks.*.confirm", .flags = CONF_IN_DEFAULTS, .fallback = "true", FIELD(Check, confirm),
+        .help =
+            "If true, a result that contradicts the agreed state makes all controllers run "
+            "the check immediately. Their results add up, except for failures that may be a blip."),
     BOOL("checks.*.stagger", .flags = CONF_IN_DEFAULTS, .fallback = "true", FIELD(Check, stagger),
          .help = "If true, controllers run the check at different times within the interval. If "
                  "false, they run it simultaneously."),
     BOOL("checks.*.failover", .flags = CONF_IN_DEFAULTS, .fallback = "true", FIELD(Check, failover),
-         .help = "If true, the check can trigger a restart or a failover. If false, it is only "
-                 "displayed and reported."),
+         .help = "If true, the check can trigger a restart or a failover. If false, it is "
+                 "only reported, and may still count for the availability."),
     ARRAY("checks.*.hours", HOURS, HOURS_MAX, .flags = CONF_IN_DEFAULTS, .fallback = "[]",
           .help = "Hours in which the check runs, such as \"mon-fri 08:00-18:00\", in the time "
                   "zone of the controllers; []: always. Only for checks that cannot trigger a "

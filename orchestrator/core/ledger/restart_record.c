@@ -42,7 +42,7 @@ void restart_note_decision(struct core *core, int32_t member, struct effects *ef
 {
     struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    char name[ID_SIZE], text[TEXT_SIZE], of[40] = ", since no other member is fit";
+    char name[ID_SIZE], text[TEXT_SIZE], of[40] = "";
     struct member_more *more = core_change_member(core, m);
     int32_t partly =
         m->verdict == STATE_CRITICAL ? NONE : better_member_find_own_fault(core, member);
@@ -284,6 +284,14 @@ static void forget_halt(struct core *core, struct member *m)
         core_change_member(core, m)->instance.is_halted = false;
 }
 
+static void note_end_of_command(struct core *core, struct member *m, bool has_failed)
+{
+    struct member_instance *instance = &core_change_member(core, m)->instance;
+    instance->is_halted = false;
+    instance->restarted_ms = core->at_ms;
+    instance->is_restart_failed = has_failed;
+}
+
 static void want_restart(struct core *core, const struct decision *d, struct effects *effects)
 {
     struct member *m = core_member(core, d->target);
@@ -315,7 +323,7 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
         more->tries -= more->tries > 0;
     }
     if (m->step == STEP_RESTARTING) /* Its start may have taken place. */
-        forget_halt(core, m);
+        note_end_of_command(core, m, false);
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
         journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),
@@ -371,7 +379,7 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
             probe_note_start(core, d->target);
         open_clone_command(core, step, effects);
     } else if (step->action == ACTION_CONFIRM_RESTART) {
-        forget_halt(core, m);
+        note_end_of_command(core, m, false);
         begin_confirm(core, m, m->step == STEP_CLEARING);
     } else {
         end_restart(core, step, effects);
@@ -386,7 +394,7 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
     enum order_result result = f->outcome.result;
     bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
                          core_service(core, m->service)->has_users;
-    forget_halt(core, m);
+    note_end_of_command(core, m, result != RESULT_DONE && result != RESULT_UNKNOWN);
     if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
         restart_set_step(core, m, STEP_IDLE, 0);
         m->rule = RULE_NONE;

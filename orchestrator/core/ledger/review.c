@@ -40,22 +40,6 @@ static bool review_service(struct core *core, int32_t service, struct effects *e
     return s->active != NONE && steady_keep_vips(core, service, effects);
 }
 
-/* Rule 9: the tries of a member that serves no client begin again after half of its window, because
- * nothing else would ever repair it. Returns when that is. */
-static int64_t end_old_incident(struct core *core, int32_t member)
-{
-    struct member *m = core_member(core, member);
-    const struct member_more *more = core_member_more(core, m);
-    if (more->tries == 0 || core_is_active(core, member))
-        return NEVER_MS;
-    int64_t end_ms = more->restarts.at_ms[0] +
-                     service_settings(core_service(core, m->service))->restart_window_ms / 2;
-    if (core->at_ms < end_ms)
-        return end_ms;
-    core_change_member(core, m)->tries = 0;
-    return NEVER_MS;
-}
-
 static bool review_member(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -68,7 +52,7 @@ static bool review_member(struct core *core, int32_t member, struct effects *eff
     if (restart_review(core, member, &wake_ms, effects))
         return true;
     if (!ledger_is_busy(m))
-        m->wake_ms = sooner(wake_ms, end_old_incident(core, member));
+        m->wake_ms = wake_ms;
     return false;
 }
 

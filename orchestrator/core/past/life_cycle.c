@@ -102,6 +102,9 @@ void past_hand_over(struct core *core)
     for (int32_t i = 0; i < core_member_count(core); i++) {
         struct member *m = core_member(core, i);
         m->has_worked = core_service(core, m->service)->is_clone;
+        if (core_member_more(core, m)->tries > 0)
+            core_change_member(core, m)->instance.restarted_ms =
+                core_member_more(core, m)->restarts.at_ms[0];
         if (m->step == STEP_CLEARING)
             m->wake_ms = NEVER_MS;
     }

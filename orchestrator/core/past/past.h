@@ -16,6 +16,18 @@ int32_t restart_order_find_waiting(const struct core *core, int32_t service);
 void past_decide(const struct core *core, int32_t service, struct rule_trace *trace,
                  struct decision *d);
 
+/* These are the limits of restarts, under rules 9, 40 and 41. */
+const char *past_restart_limit(const struct core *core, const struct rule_trace *trace,
+                               int32_t member, bool is_replaceable, struct decision *d,
+                               char text[LINE_SIZE]);
+bool past_holds_alike(const struct core *core, int32_t member, struct rule_trace *trace,
+                      struct decision *d);
+bool past_may_start_anyway(const struct core *core, int32_t member, struct decision *d);
+int64_t past_next_partial_restart_ms(const struct core *core, const struct member *m,
+                                     int32_t check);
+void past_note_symptom(struct core *core, const struct opinion *old,
+                       const struct opinion_change *change);
+
 /* Leaves the ledger as the planner expects it, at the entry that switches to its rules. */
 void past_hand_over(struct core *core);
 

@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/tie_walk.h"
+#include "orchestrator/core/verdicts/health.h"
 
 /* Is a clone that requires this member's service stopped or starting on the same node? One that
  * waits for something else would not return any sooner. */
@@ -194,7 +195,7 @@ static bool needs_first_start(const struct core *core, int32_t member)
 {
     const struct node *node = core_node_of(core, member);
     return ledger_is_unstarted(core, member) && node_standing(node) == STANDING_USABLE &&
-           node->verdict != STATE_CRITICAL &&
+           !health_node_condemns(core, member) &&
            !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }
 

@@ -241,6 +241,7 @@ static bool has_no_address_moves(struct wish *w)
     const struct service_settings *settings = service_settings(service_of(w));
     int64_t due_ms = budget_next_ms(&core_service_more(w->core, service_of(w))->moves,
                                     w->core->at_ms, settings->moves_window_ms, settings->moves_max);
+    due_ms = move_limits_relax(w->core, service_of(w), due_ms);
     if (due_ms <= w->core->at_ms || shares_is_one_incident(w->core, service_of(w)))
         return false;
     rule_wake(w->d, due_ms);

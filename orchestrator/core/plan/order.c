@@ -18,6 +18,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -467,6 +468,17 @@ static bool has_stuck_instance(const struct core *core, int32_t user, int32_t ba
     return false;
 }
 
+/* Is this service down, or its group, or one that it requires? */
+static bool holds_outage(const struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    int32_t i = service;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    while (i != NONE && !dependency_is_group_down(core, dependency_head(core, i)))
+        i = tie_walk_next(&walk);
+    return i != NONE;
+}
+
 int64_t order_retry_ms(const struct core *core, const struct service *s)
 {
     bool was_for_others =
@@ -474,8 +486,11 @@ int64_t order_retry_ms(const struct core *core, const struct service *s)
     int64_t first_ms = was_for_others ? RETRY_FOR_OTHERS_MS : STOP_AGAIN_MS;
     if (service_settings(s)->hold_down_ms > first_ms)
         first_ms = service_settings(s)->hold_down_ms;
-    return core_service_more(core, s)->moved_ms +
-           unconfirmed_stop_delay_ms(core, core_member(core, s->active), first_ms);
+    int64_t delay_ms = unconfirmed_stop_delay_ms(core, core_member(core, s->active), first_ms);
+    int64_t most_ms = first_ms > OUTAGE_PAUSE_MS ? first_ms : OUTAGE_PAUSE_MS;
+    bool is_urgent =
+        delay_ms > most_ms && holds_outage(core, core_member(core, s->active)->service);
+    return core_service_more(core, s)->moved_ms + (is_urgent ? most_ms : delay_ms);
 }
 
 static bool explain_unreachable(const struct service *s, const struct node *node,

@@ -17,6 +17,7 @@
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/way_back.h"
@@ -199,6 +200,10 @@ static bool has_failed(struct look *l)
     plan_decide_restart(l->core, l->s->active, l->is_own ? l->trace : NULL, &restart);
     rule_wake(l->d, restart.wake_ms);
     bool is_stuck = restart.rule == RULE_STOP_FAILED && look_find_other(l) == NONE;
+    /* A new promotion would interrupt a slow start, too. */
+    if (l->is_own && l->head == l->s && restart.rule == RULE_RESTART_FIRST &&
+        restart_pace_is_early(l->core, l->s->active) && look_find_other(l) == NONE)
+        return look_want(l, NONE, text);
     if (!restart.acts && !decide_is_general(restart.rule) && !ledger_is_busy(look_active(l)) &&
         !is_stuck)
         return look_fail_over(l, text);

@@ -70,7 +70,7 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
     text_copy(node->reach_text, sizeof(node->reach_text), "it was switched off");
     memset(node->reach_by, REACH_DOWN, sizeof(node->reach_by));
     core_mark_to_diagnose(core, node);
-    verdict_refresh_silence(core, i);
+    verdict_refresh_silence(core, i, effects);
     journal_add(effects, SEVERITY_WARNING, EVENT_FENCE, node->name, "is off: %s", how);
     for (int32_t v = 0; v < core_vip_count(core); v++)
         if (core_vip(core, v)->holder == i && core_vip(core, v)->phase == VIP_RELEASING)

@@ -11,6 +11,7 @@
 enum {
     LEAVE_PERCENT = 10,   /* Less is not worth the interruption of a move. */
     SUSPECT_PERCENT = 15, /* A lower figure of a standby, or a mere suspicion, may be luck. */
+    RESTART_PERCENT = 20, /* Less is not worth that of a restart. */
     BETTER_FACTOR = 3,
     ONSET_MS = 700000, /* Divided by the percentage, this is the time to notice a share. */
 };
@@ -161,7 +162,9 @@ int32_t better_member_find_own_fault(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     struct share share = {.check = NONE};
     add_checks(core, m->checks, &share);
-    if (share.proven < WINDOW_MOST_PERCENT ||
+    bool fails_most = share.proven >= WINDOW_MOST_PERCENT;
+    if ((!fails_most && (core->rules < RULES_EVIDENCE || share.proven < RESTART_PERCENT ||
+                         !core_is_active(core, member))) ||
         fails_alike(core, core_node(core, m->node)->checks, share.proven))
         return NONE;
     /* Members may have the same leak. The first standby shows that at no cost to clients. */
@@ -169,7 +172,8 @@ int32_t better_member_find_own_fault(const struct core *core, int32_t member)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         bool comes_later = is_standby && (i == s->active || i > member);
         if (i != member && !comes_later && s->run == RUN_EVERYWHERE &&
-            fails_alike(core, core_member(core, i)->checks, share.proven))
+            (fails_alike(core, core_member(core, i)->checks, share.proven) ||
+             (!fails_most && share_of(core, i).possible > 0)))
             return NONE;
     }
     return share.check;

@@ -17,7 +17,8 @@ bool common_cause_is_down(const struct core *core, int32_t parent)
 {
     if (core->rules < RULES_HEALTH)
         return core_node(core, parent)->verdict == STATE_CRITICAL;
-    return health_of_node(core, parent).serving == SERVING_NO;
+    return core_node(core, parent)->verdict == STATE_CRITICAL ||
+           health_of_node(core, parent).serving == SERVING_NO;
 }
 
 void common_cause_note_return(struct core *core, int32_t node)

@@ -91,14 +91,14 @@ static bool awaits_move(const struct core *core, int32_t member)
            !move_limits_slow_down(core, head, NULL, &unused);
 }
 
-/* If the share has outlasted a restart, the pause grows with its age, and so doubles each time. */
+/* A member that still serves gets one restart for each time that its errors begin. */
 static int64_t next_restart_ms(const struct core *core, const struct member *m, int32_t check)
 {
     const struct budget *restarts = &core_member_more(core, m)->restarts;
-    int64_t age_ms =
-        restarts->at_ms[0] - core_check_more(core, core_check(core, check))->partial.since_ms;
-    int64_t window_ms = service_settings(core_service(core, m->service))->restart_window_ms;
-    return restarts->count == 0 || age_ms < 0 ? 0 : restarts->at_ms[0] + window_ms / 2 + age_ms;
+    int64_t since_ms = core_check_more(core, core_check(core, check))->partial.since_ms;
+    if (core->rules < RULES_EVIDENCE)
+        return past_next_partial_restart_ms(core, m, check);
+    return restarts->count > 0 && restarts->at_ms[0] >= since_ms ? NEVER_MS : 0;
 }
 
 static void decide_partly_failing(const struct core *core, int32_t member, struct decision *d)

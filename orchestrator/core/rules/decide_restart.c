@@ -4,14 +4,16 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/role_lease.h"
-#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
 
 /* Could another member do its work, if this one is not restarted again? */
@@ -60,11 +62,7 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    int64_t next_ms =
-        budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
-                       service_settings(s)->restart_window_ms, service_settings(s)->restart_budget);
     struct decision held;
-    char wait[32];
     if (!s->can_restart)
         return _("no restart command is configured");
     if (ledger_is_moving(s))
@@ -90,7 +88,8 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
         return _("its node is in maintenance");
     if (shutdown_has_begun(node) && node_is_reached(node))
         return _("its node is shutting down");
-    if (node->verdict == STATE_CRITICAL)
+    if (health_node_condemns(core, member) &&
+        (core->rules < RULES_EVIDENCE || node->is_silent || has_elsewhere(core, member, d)))
         return _("its node is down");
     if (!node_is_reached(node)) {
         text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
@@ -105,25 +104,17 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     if (fails_only_without_login(core, m))
         return _("it fails only for controllers that cannot log in to its node");
     uint32_t tries = core_member_more(core, m)->tries;
-    if (tries >= service_settings(s)->restart_tries && has_elsewhere(core, member, d)) {
-        text_format(text, LINE_SIZE, _("restarted %u of %u times in this incident"), tries,
-                    service_settings(s)->restart_tries);
-        return text;
-    }
-    /* Another member that becomes fit later forbids it, also while that one's service moves. */
-    if (tries >= service_settings(s)->restart_tries && core->rules >= RULES_SAFE)
-        rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
-    if (next_ms > core->at_ms) {
-        if (next_ms == NEVER_MS)
-            return _("the policy allows no restarts");
-        rule_wake(d, next_ms);
-        text_format(text, LINE_SIZE,
-                    _("all %u restarts of the period are used; the next one is possible in %s"),
-                    service_settings(s)->restart_budget,
-                    rule_time_left(core, trace, next_ms, wait));
-        return text;
-    }
-    return NULL;
+    bool is_replaceable =
+        (tries >= service_settings(s)->restart_tries || core->rules >= RULES_EVIDENCE) &&
+        has_elsewhere(core, member, d);
+    if (core->rules < RULES_EVIDENCE)
+        return past_restart_limit(core, trace, member, is_replaceable, d, text);
+    if (is_replaceable && service_settings(s)->restart_tries == 0)
+        return _("restart_tries is 0");
+    /* Another member that becomes fit later is a reason to move first. */
+    rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
+    return restart_pace_obstacle(core, trace, member,
+                                 is_replaceable && core_is_active(core, member), d, text);
 }
 
 bool decide_can_restart(const struct core *core, int32_t member)

@@ -88,8 +88,9 @@ int32_t dependency_find_failed_base(const struct core *core, int32_t member)
         if (base == NONE)
             continue;
         const struct member *b = core_member(core, base);
-        if (b->verdict == STATE_CRITICAL && !ledger_is_busy(b) && !ledger_is_halting(core, base) &&
-            !ledger_is_unstarted(core, base))
+        bool is_repeated = core->rules >= RULES_EVIDENCE && core_member_more(core, b)->tries > 1;
+        if (b->verdict == STATE_CRITICAL && (!ledger_is_busy(b) || is_repeated) &&
+            !ledger_is_halting(core, base) && !ledger_is_unstarted(core, base))
             return base;
         if ((base = dependency_find_failed_base(core, base)) != NONE)
             return base;
@@ -136,4 +137,12 @@ int32_t dependency_find_stopped(const struct core *core, int32_t service)
         if (core_service(core, i)->is_stopped)
             return i;
     return NONE;
+}
+
+bool dependency_is_group_down(const struct core *core, int32_t head)
+{
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i))
+        if (core_service(core, i)->verdict == STATE_CRITICAL && !core_service(core, i)->is_stopped)
+            return true;
+    return false;
 }

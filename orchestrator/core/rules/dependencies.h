@@ -30,6 +30,9 @@ int32_t dependency_next(const struct core *core, int32_t service, enum dependenc
 /* Returns the next service after `i` that requires this one, or NONE. Begin with NONE. */
 int32_t dependency_next_user(const struct core *core, int32_t service, int32_t i);
 
+/* Is this service down, or one of its followers, although no one has stopped it? */
+bool dependency_is_group_down(const struct core *core, int32_t head);
+
 /* May `a` not go where `b` is? */
 bool dependency_is_apart(const struct core *core, int32_t a, int32_t b);
 
@@ -45,7 +48,8 @@ static inline bool dependency_may_be_local(const struct service *s)
 /* Does an instance of `user` need only that of `base` on its own node? */
 bool dependency_is_local(const struct core *core, int32_t user, int32_t base);
 
-/* Returns such an instance beneath this member that has failed and is not being repaired, or NONE.
+/* Returns such an instance beneath this member that has failed and is past its first restart, or
+ * NONE.
  */
 int32_t dependency_find_failed_base(const struct core *core, int32_t member);
 

@@ -17,10 +17,12 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/rule_trace.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -98,8 +100,11 @@ static bool can_begin(const struct core *core, int32_t member, bool is_return, c
         return refuse(reason,
                       node_is_off(node) ? "%s was switched off" : N_("%s is being switched off"),
                       node->name);
-    if (node->verdict == STATE_CRITICAL)
-        return refuse(reason, "%s is down", node->name);
+    if (health_node_condemns(core, member))
+        return refuse(reason,
+                      health_serves(health_of_node(core, m->node)) ? N_("a check of node %s fails")
+                                                                   : "%s is down",
+                      node->name);
     if (verdict_needs_reach(core, core_service(core, m->service)) && !node_is_reached(node))
         return refuse(reason, "%s is unreachable over SSH: %s", node->name,
                       node_is_unreachable(node) ? node->reach_text : _("not reached yet"));
@@ -162,10 +167,13 @@ static int64_t incurable_until_ms(const struct core *core, int32_t member)
     int64_t next_ms = budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
                                      service_settings(s)->restart_window_ms,
                                      s->can_restart ? service_settings(s)->restart_budget : 0);
+    if (core->rules >= RULES_EVIDENCE && next_ms <= core->at_ms &&
+        core_member_more(core, m)->tries > 1)
+        next_ms = restart_pace_pause_end_ms(core, member);
     return next_ms > core->at_ms ? next_ms : 0;
 }
 
-/* As long as its budget lasts, a restart promises more than a member that is not measured. */
+/* The first two restarts promise more than a member that is not measured. */
 static bool has_incurable_holder(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
@@ -385,7 +393,8 @@ const char *fit_explain_none(const struct core *core, const struct service *s, i
 
 bool fit_is_again(const struct core *core, int32_t member)
 {
-    return can_begin(core, member, false, NULL) && flaps_until_ms(core, member) == 0 &&
+    return can_begin(core, member, false, NULL) &&
+           (core->rules >= RULES_EVIDENCE || flaps_until_ms(core, member) == 0) &&
            fit_has_room(core, member, NULL) && can_come_along(core, member, NULL);
 }
 

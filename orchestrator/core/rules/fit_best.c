@@ -16,6 +16,9 @@ static int rank_place(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     bool passes =
         s->run == RUN_ACTIVE && s->active == NONE && m->is_known && m->verdict == STATE_OK;
+    /* What a failed start has left behind may pass until its next check. */
+    passes &=
+        core->rules < RULES_PLANNER || core_member_more(core, m)->avoid_until_ms <= core->at_ms;
     if (core->rules < RULES_PROBE || s->is_spread)
         return passes;
     return s->active == NONE ? 2 * instances_rank(core, member) + passes

@@ -1,8 +1,10 @@
 #include "orchestrator/core/rules/held_restarts.h"
 
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -11,79 +13,41 @@ enum { DEPENDENCY_CHECK_MS = 3000 };
 
 /* ---------------------------------------------------------------- rule 40: whose turn is it? */
 
-/* With the default window, the pauses are 20, 40, 80 and then 150 seconds. */
-static int64_t test_pause_ms(const struct service *s, uint32_t tried)
-{
-    int64_t window_ms = service_settings(s)->restart_window_ms;
-    return tried > 3 ? window_ms / 4 : (window_ms << tried) / 60;
-}
-
-/* Some causes leave the members in need of a restart when they end, so the test is repeated. The
- * last restart of the budgets is kept for a sign that the cause has ended. */
-static bool awaits_test(const struct core *core, const struct service *s, bool refuses,
-                        struct rule_trace *trace, struct decision *d)
-{
-    struct restart_counts tests = shared_cause_count_tests(core, s);
-    int64_t pause_ms =
-        refuses ? service_settings(s)->restart_window_ms / 20 : test_pause_ms(s, tests.tried);
-    int64_t next_ms = core->at_ms;
-    const char *tested = NULL;
-    char wait[32];
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct member *m = core_member(core, i);
-        const struct member_more *more = core_member_more(core, m);
-        int64_t again_ms = more->restarts.at_ms[0] + pause_ms;
-        if (more->shared_cause != RULE_ALIKE)
-            continue;
-        if (ledger_is_busy(m)) {
-            rule_decide(d, trace, RULE_ALIKE,
-                        "several members fail alike: the restart on %s has to help first",
-                        core_node_of(core, i)->name);
-            return true;
-        }
-        if (!refuses && tests.left == 1 && tests.refill_ms != NEVER_MS &&
-            tests.refill_ms > again_ms)
-            again_ms = tests.refill_ms;
-        if (more->tries > 0 && again_ms > next_ms) {
-            next_ms = again_ms;
-            tested = core_node_of(core, i)->name;
-        }
-    }
-    if (tested == NULL)
-        return false;
-    rule_wake(d, next_ms);
-    rule_decide(d, trace, RULE_ALIKE,
-                "several members fail alike, and the restart on %s did not help: look for a common "
-                "cause; the next restart is in %s",
-                tested, rule_time_left(core, trace, next_ms, wait));
-    return true;
-}
-
-/* The standbys take turns, and an active member follows when their budgets are spent. */
-static uint64_t turn_of(const struct core *core, int32_t member)
-{
-    return (uint64_t)core_is_active(core, member) << 32 |
-           core_member_more(core, core_member(core, member))->tries;
-}
-
-static bool holds_alike(const struct core *core, int32_t member, struct rule_trace *trace,
+/* Members of one role are restarted one at a time, lest they all meet their backend cold. An active
+ * member never waits for a standby, and where nothing listens, a restart is the only cure. */
+static bool awaits_peer(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    bool refuses = shared_cause_is_refusing(core, member);
-    if (refuses && core_member_more(core, m)->tries < service_settings(s)->restart_tries)
+    char wait[32];
+    if (shared_cause_is_refusing(core, member))
         return false;
-    if (awaits_test(core, s, refuses, trace, d))
-        return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *peer = core_member(core, i);
-        if (shared_cause_of(core, peer) != RULE_ALIKE || peer->verdict != STATE_CRITICAL ||
-            turn_of(core, i) >= turn_of(core, member) || !decide_can_restart(core, i) ||
-            (refuses && !shared_cause_is_refusing(core, i)))
+        const char *name = core_node(core, peer->node)->name;
+        int64_t end_ms = ledger_instance_of(core, i)->restarted_ms + OUTAGE_PAUSE_MS;
+        if (i == member || shared_cause_of(core, peer) != RULE_ALIKE ||
+            core_is_active(core, i) != core_is_active(core, member))
             continue;
-        rule_decide(d, trace, RULE_ALIKE, "several members fail alike: %s is restarted first",
-                    core_node_of(core, i)->name);
+        if (restart_pace_pause_end_ms(core, i) < end_ms)
+            end_ms = restart_pace_pause_end_ms(core, i);
+        if (ledger_is_busy(peer)) {
+            rule_decide(d, trace, RULE_ALIKE,
+                        "several members fail alike: the restart on %s has to help first", name);
+        } else if (end_ms > core->at_ms) {
+            rule_wake(d, end_ms);
+            rule_decide(d, trace, RULE_ALIKE,
+                        "several members fail alike, and the restart on %s did not help: look for "
+                        "a common cause; the next restart is in %s",
+                        name, rule_time_left(core, trace, end_ms, wait));
+        } else if (core_member_more(core, peer)->tries < core_member_more(core, m)->tries &&
+                   peer->verdict == STATE_CRITICAL && decide_can_restart(core, i)) {
+            rule_decide(d, trace, RULE_ALIKE, "several members fail alike: %s is restarted first",
+                        name);
+        } else {
+            continue;
+        }
         return true;
     }
     return false;
@@ -150,22 +114,6 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
-/* A dead process is started, because the dependency may only appear to be down. If it keeps
- * exiting, its last restart is kept for the return of the dependency. */
-static bool may_start_anyway(const struct core *core, int32_t member, struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    struct restart_counts own = {.refill_ms = NEVER_MS};
-    if (!shared_cause_is_refusing(core, member))
-        return false;
-    shared_cause_add_restarts(core, m, &own);
-    if (own.tried == 0 || own.left != 1 || own.refill_ms == NEVER_MS ||
-        !decide_can_restart(core, member))
-        return true;
-    rule_wake(d, own.refill_ms);
-    return false;
-}
-
 bool held_restarts_include(const struct core *core, int32_t member, struct rule_trace *trace,
                            struct decision *d)
 {
@@ -174,10 +122,13 @@ bool held_restarts_include(const struct core *core, int32_t member, struct rule_
     /* A move to a member that is stopped is a restart in another place. */
     if (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member))
         return false;
+    bool is_past = core->rules < RULES_EVIDENCE;
     if (shared != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
-               (shared == RULE_ALIKE && holds_alike(core, member, trace, d));
-    if (may_start_anyway(core, member, d))
+               (shared == RULE_ALIKE &&
+                (is_past ? past_holds_alike : awaits_peer)(core, member, trace, d));
+    /* A dead process is started, because the dependency may only appear to be down. */
+    if (is_past ? past_may_start_anyway(core, member, d) : shared_cause_is_refusing(core, member))
         return false;
     int32_t needed = shared_cause_find_dependency(core, member, m->since_ms);
     if (needed == NONE) /* The head of its group asks before shared_cause_review has run. */

@@ -1,6 +1,8 @@
 #include "orchestrator/core/rules/move_limits.h"
 
 #include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/restart_pace.h"
 
 /* Rule 10: next_ms is when the next move may be made. */
 static void settle_no_moves(const struct core *core, const struct service *s, int64_t next_ms,
@@ -17,12 +19,25 @@ static void settle_no_moves(const struct core *core, const struct service *s, in
                 service_settings(s)->moves_max, rule_time_left(core, trace, next_ms, wait));
 }
 
+int64_t move_limits_relax(const struct core *core, const struct service *s, int64_t next_ms)
+{
+    const struct service_settings *settings = service_settings(s);
+    if (core->rules < RULES_EVIDENCE || next_ms <= core->at_ms || settings_limit_moves(settings) ||
+        !dependency_is_group_down(core, (int32_t)(s - core_service(core, 0))))
+        return next_ms;
+    int64_t due_ms =
+        core_service_more(core, s)->moves.at_ms[0] +
+        (settings->hold_down_ms > OUTAGE_PAUSE_MS ? settings->hold_down_ms : OUTAGE_PAUSE_MS);
+    return due_ms < next_ms ? due_ms : next_ms;
+}
+
 bool move_limits_has_none_left(const struct core *core, const struct service *s,
                                struct rule_trace *trace, struct decision *d)
 {
     int64_t next_ms =
         budget_next_ms(&core_service_more(core, s)->moves, core->at_ms,
                        service_settings(s)->moves_window_ms, service_settings(s)->moves_max);
+    next_ms = move_limits_relax(core, s, next_ms);
     if (next_ms <= core->at_ms)
         return false;
     settle_no_moves(core, s, next_ms, trace, d);
@@ -55,7 +70,7 @@ bool move_limits_slow_down(const struct core *core, const struct service *s,
                            struct rule_trace *trace, struct decision *d)
 {
     char wait[32];
-    int64_t next_ms = next_move_ms(core, s);
+    int64_t next_ms = move_limits_relax(core, s, next_move_ms(core, s));
     if (move_limits_has_none_left(core, s, trace, d))
         return true;
     rule_pass(trace, RULE_MOVE_BUDGET, "%u of %u moves used",

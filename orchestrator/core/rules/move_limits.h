@@ -15,4 +15,8 @@ bool move_limits_slow_down(const struct core *core, const struct service *servic
 /* The moves and restarts that were only reported in mode observe must not delay real ones. */
 void move_limits_forget(struct core *core, struct service *s);
 
+/* Returns when a move is allowed that the limits put off until next_ms. The default ones only slow
+ * the repair of a service that is down. */
+int64_t move_limits_relax(const struct core *core, const struct service *s, int64_t next_ms);
+
 #endif

@@ -30,7 +30,7 @@ static bool fails_by_itself(const struct core *core, int32_t i)
     bool is_down = m->verdict == STATE_CRITICAL ||
                    (m->verdict == STATE_UNKNOWN && shared_cause_of(core, m) != RULE_NONE);
     return is_down && (s->run == RUN_EVERYWHERE || s->active == i) && node_is_reached(node) &&
-           node->verdict != STATE_CRITICAL && !node->in_maintenance && !shutdown_has_begun(node);
+           !health_node_condemns(core, i) && !node->in_maintenance && !shutdown_has_begun(node);
 }
 
 /* Returns the cause that most controllers report for its failed check. */
@@ -53,7 +53,7 @@ bool shared_cause_may_lack_backend(const struct core *core, int32_t member)
     if (core->rules < RULES_HEALTH || !fails_by_itself(core, member))
         return false;
     enum cause symptom = symptom_of(core, core_member(core, member));
-    return symptom == CAUSE_WRONG || symptom == CAUSE_HUNG;
+    return cause_is_answer(symptom) || symptom == CAUSE_HUNG;
 }
 
 static const char *failed_check_name(const struct core *core, const struct member *m)
@@ -155,6 +155,9 @@ static bool review_members(struct core *core, const struct service *s)
         core_change_member(core, m)->shared_cause = (uint8_t)shared;
         if (before != RULE_NONE && shared != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL)
             evidence_expire(core, i);
+        /* Its restarts were bound to fail until now, and earn it no pause. */
+        if (core->rules >= RULES_EVIDENCE && before == RULE_DEPENDENCY && !ledger_is_busy(m))
+            core_change_member(core, m)->tries = 0;
         if (s->is_tied)
             stale_tied(core);
         has_changed = true;
@@ -200,31 +203,8 @@ bool shared_cause_tests_on(const struct core *core, int32_t member)
            service_settings(s)->restart_tries > 0 && !shared_cause_is_refusing(core, member);
 }
 
-void shared_cause_add_restarts(const struct core *core, const struct member *m,
-                               struct restart_counts *sum)
-{
-    const struct service_settings *settings = service_settings(core_service(core, m->service));
-    const struct member_more *more = core_member_more(core, m);
-    uint32_t used = budget_used(&more->restarts, core->at_ms, settings->restart_window_ms);
-    int64_t refill_ms =
-        budget_next_ms(&more->restarts, core->at_ms, settings->restart_window_ms, used);
-    sum->tried += more->tries;
-    sum->left += used < settings->restart_budget ? settings->restart_budget - used : 0;
-    if (refill_ms < sum->refill_ms)
-        sum->refill_ms = refill_ms;
-}
-
-struct restart_counts shared_cause_count_tests(const struct core *core, const struct service *s)
-{
-    struct restart_counts sum = {.refill_ms = NEVER_MS};
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (shared_cause_of(core, core_member(core, i)) == RULE_ALIKE)
-            shared_cause_add_restarts(core, core_member(core, i), &sum);
-    return sum;
-}
-
-/* The earlier tests prove nothing any more. The members may also recover without a restart. */
-static void forget_tests(struct core *core, const struct service *s)
+/* The members may also recover without a restart. */
+void shared_cause_forget_tests(struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (shared_cause_of(core, core_member(core, i)) != RULE_ALIKE)
@@ -242,25 +222,6 @@ void shared_cause_note_recovery(struct core *core, int64_t failed_ms)
         const struct service *s = core_service(core, i);
         if (s->verdict == STATE_CRITICAL && s->state_since_ms < failed_ms + ALIKE_MS &&
             failed_ms < s->state_since_ms + ALIKE_MS)
-            forget_tests(core, s);
+            shared_cause_forget_tests(core, s);
     }
-}
-
-/* A restart changes the symptom, too. One that keeps changing must not use up the budgets. */
-void shared_cause_note_opinion(struct core *core, const struct opinion *old,
-                               const struct opinion_change *change)
-{
-    const struct check *check = core_check(core, (int32_t)change->check);
-    if (check->scope != SCOPE_MEMBER || !check_has_power(check) || old->state != STATE_CRITICAL ||
-        change->state != STATE_CRITICAL || old->attempts > 0 || change->attempts > 0 ||
-        old->cause == change->cause || old->cause == CAUSE_REFUSED ||
-        change->cause == CAUSE_REFUSED)
-        return;
-    const struct member *m = core_member(core, check->target);
-    const struct service *s = core_service(core, m->service);
-    if (shared_cause_of(core, m) != RULE_ALIKE || ledger_is_busy(m))
-        return;
-    struct restart_counts tests = shared_cause_count_tests(core, s);
-    if (tests.tried > 0 && tests.left > service_settings(s)->restart_budget)
-        forget_tests(core, s);
 }

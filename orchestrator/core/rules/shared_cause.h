@@ -25,9 +25,8 @@ bool shared_cause_tests_on(const struct core *core, int32_t member);
 /* A service or node that went down at `failed_ms` works again. It may have been the cause. */
 void shared_cause_note_recovery(struct core *core, int64_t failed_ms);
 
-/* A controller is about to replace this opinion. Another symptom suggests another cause. */
-void shared_cause_note_opinion(struct core *core, const struct opinion *old,
-                               const struct opinion_change *change);
+/* The restarts of the members that fail alike prove nothing any more. */
+void shared_cause_forget_tests(struct core *core, const struct service *service);
 
 /* Returns when time alone may end one of them, or NEVER_MS. */
 int64_t shared_cause_next_ms(const struct core *core, const struct service *service);
@@ -36,17 +35,5 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *serv
 enum rule shared_cause_of(const struct core *core, const struct member *member);
 bool shared_cause_is_refusing(const struct core *core, int32_t member);
 bool shared_cause_may_lack_backend(const struct core *core, int32_t member);
-
-struct restart_counts {
-    uint32_t tried, left;
-    int64_t refill_ms; /* when the budgets allow one more */
-};
-
-void shared_cause_add_restarts(const struct core *core, const struct member *member,
-                               struct restart_counts *sum);
-
-/* Returns the sum over the members that fail alike. */
-struct restart_counts shared_cause_count_tests(const struct core *core,
-                                               const struct service *service);
 
 #endif

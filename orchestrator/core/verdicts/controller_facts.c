@@ -386,7 +386,7 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
     if (is_told) /* after what a boot means: nobody reached it then */
         note_login(core, i, seat, reach);
     core_mark_to_diagnose(core, core_node(core, i));
-    verdict_refresh_silence(core, i);
+    verdict_refresh_silence(core, i, effects);
     if (f->reach.guard != GUARD_UNTOLD && f->reach.guard != core_node(core, i)->guard) {
         core_node(core, i)->guard = f->reach.guard;
         stale_node(core, i);

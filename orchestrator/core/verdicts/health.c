@@ -1,5 +1,6 @@
 #include "orchestrator/core/verdicts/health.h"
 
+#include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -30,6 +31,27 @@ struct health health_of_check(const struct core *core, int32_t i)
                                  : health;
 }
 
+static bool asks_like_a_client(const struct check *check)
+{
+    return check->is_request && !check->has_thresholds && !check->is_of_host;
+}
+
+/* A check without `failover` counts unless one with it asks as thoroughly: it may then be about a
+ * second page, or the port of an exporter. A pool would even drop its member for the result. */
+static bool stands_for_clients(const struct core *core, const struct check *check)
+{
+    if (core->rules < RULES_EVIDENCE || check->scope != SCOPE_MEMBER || !asks_like_a_client(check))
+        return false;
+    const struct member *m = core_member(core, check->target);
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *other = core_check(core, i);
+        if (other->failover && ((other->is_request && !other->is_connection) ||
+                                check->is_connection || core_node(core, m->node)->is_discovered))
+            return false;
+    }
+    return true;
+}
+
 /* Other checks only inform, for example about a disk. One on probation may be mistyped. */
 static bool measures_serving(const struct core *core, const struct check *check)
 {
@@ -37,7 +59,8 @@ static bool measures_serving(const struct core *core, const struct check *check)
         return false;
     if (check->scope == SCOPE_VIP)
         return !site_excuses_check(core, check);
-    return check->failover || (check->scope == SCOPE_NODE && check->is_ping);
+    return check->failover || (check->scope == SCOPE_NODE && check->is_ping) ||
+           stands_for_clients(core, check);
 }
 
 /* The checks of a target mostly see the same failures, so their shares are not added up. */
@@ -55,11 +78,32 @@ static struct health find_largest_share(const struct core *core, int32_t first, 
 static struct health judge_checks(const struct core *core, enum state verdict, int32_t first)
 {
     struct health health = judge(verdict, NONE);
+    for (int32_t i = first; i != NONE && verdict == STATE_WARNING; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (check_vote(check) == STATE_CRITICAL && !check->is_secondary &&
+            stands_for_clients(core, check) && measures_serving(core, check))
+            return judge(STATE_CRITICAL, i);
+    }
     return health_serves(health) ? find_largest_share(core, first, health)
                                  : judge(verdict, tally_worst(core, first));
 }
 
 /* ---------------------------------------------------------------- nodes */
+
+/* Where no login can show that a host lives, a request can. Each is repeated when a ping is lost.
+ */
+static bool answers_requests(const struct core *core, int32_t node)
+{
+    if (core->rules < RULES_EVIDENCE || !core_node(core, node)->is_seen_only)
+        return false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
+        const struct check *check = core_check(core, i);
+        if (check->is_request && check->is_known && check->answers.lost == 0 &&
+            check_vote(check) <= STATE_WARNING && check->answers.known != 0)
+            return true;
+    }
+    return false;
+}
 
 int32_t health_find_lost_check(const struct core *core, int32_t node)
 {
@@ -68,9 +112,9 @@ int32_t health_find_lost_check(const struct core *core, int32_t node)
     for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
         bool is_lost = check_vote(check) == STATE_CRITICAL && check->answers.lost != 0;
-        if (is_lost && check->is_ping)
+        if (is_lost && check->is_ping && !answers_requests(core, node))
             return i;
-        if (is_lost && lost == NONE)
+        if (is_lost && !check->is_ping && lost == NONE)
             lost = i;
         answers_ping |=
             check->is_ping && check->answers.lost == 0 && health_serves(health_of_check(core, i));
@@ -114,12 +158,71 @@ bool health_is_silent(const struct core *core, int32_t node)
                                        : health_judge_silence(core, node);
 }
 
+static int32_t find_failed_request(const struct core *core, const struct node *node, bool must_act)
+{
+    for (int32_t i = node->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (check->is_request && check_vote(check) == STATE_CRITICAL &&
+            (must_act ? check_has_power(check)
+                      : asks_like_a_client(check) && check->probation == PROBATION_NONE))
+            return i;
+    }
+    return NONE;
+}
+
+/* A plugin may be all that watches a host, so only a sign of life outweighs its failure. */
+static bool lives(const struct core *core, int32_t node)
+{
+    const struct node *n = core_node(core, node);
+    bool has_answer = false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
+        const struct check *check = core_check(core, i);
+        has_answer |= (check->is_ping || check->is_request || check->runs_on_node) &&
+                      check->is_known && check_vote(check) <= STATE_WARNING;
+    }
+    return !n->is_silent && !node_is_unreachable(n) && (has_answer || node_is_reached(n));
+}
+
 struct health health_of_node(const struct core *core, int32_t node)
 {
     const struct node *n = core_node(core, node);
     if (n->verdict != STATE_CRITICAL && health_is_silent(core, node))
         return judge(STATE_CRITICAL, health_find_lost_check(core, node));
+    if (n->verdict == STATE_CRITICAL && core->rules >= RULES_EVIDENCE && lives(core, node) &&
+        find_failed_request(core, n, true) == NONE)
+        return judge(STATE_WARNING, NONE);
     return judge_checks(core, (enum state)n->verdict, n->checks);
+}
+
+enum state health_uptime_state(const struct core *core, int32_t node)
+{
+    const struct node *n = core_node(core, node);
+    struct health health = health_of_node(core, node);
+    return find_failed_request(core, n, false) != NONE
+               ? STATE_CRITICAL
+               : health_state(health, (enum state)n->verdict);
+}
+
+static bool is_usable(const struct node *node)
+{
+    return node->verdict != STATE_CRITICAL && !node->is_silent;
+}
+
+bool health_node_condemns(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    const struct node *node = core_node_of(core, member);
+    if (node->verdict != STATE_CRITICAL || core->rules < RULES_EVIDENCE || node->is_silent)
+        return node->verdict == STATE_CRITICAL;
+    return core_member(core, member)->checks == NONE || health_count_usable_nodes(core, s, 1) > 0;
+}
+
+uint32_t health_count_usable_nodes(const struct core *core, const struct service *s, uint32_t most)
+{
+    uint32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && count < most; i++)
+        count += is_usable(core_node_of(core, i));
+    return count;
 }
 
 /* ---------------------------------------------------------------- members */
@@ -139,8 +242,14 @@ struct health health_of_member(const struct core *core, int32_t member)
     const struct node *node = core_node(core, m->node);
     bool is_node_down = (node->verdict == STATE_CRITICAL && m->verdict == STATE_CRITICAL) ||
                         (node->is_silent && !has_passing_check(core, m));
-    if (is_node_down && tally_checks(core, m->checks).state != STATE_CRITICAL)
-        return health_of_node(core, m->node);
+    enum state own = is_node_down ? tally_checks(core, m->checks).state : STATE_CRITICAL;
+    if (own <= STATE_WARNING && core->rules >= RULES_EVIDENCE && !node->is_silent &&
+        has_passing_check(core, m))
+        return judge_checks(core, own, m->checks);
+    if (own != STATE_CRITICAL)
+        return core->rules >= RULES_EVIDENCE && !node->is_silent
+                   ? judge(STATE_CRITICAL, tally_worst(core, node->checks))
+                   : health_of_node(core, m->node);
     return judge_checks(core, (enum state)m->verdict, m->checks);
 }
 

@@ -29,6 +29,8 @@ static inline enum state health_state(struct health health, enum state verdict)
 {
     if (health.serving == SERVING_NO)
         return STATE_CRITICAL;
+    if (verdict == STATE_CRITICAL) /* Ephor may act on it, but clients are served. */
+        return STATE_WARNING;
     return health.serving == SERVING_PARTLY && verdict == STATE_OK ? STATE_WARNING : verdict;
 }
 
@@ -49,5 +51,15 @@ int32_t health_find_lost_check(const struct core *core, int32_t node);
 /* Is there no sign of life, while results are missing? A restarted controller has forgotten its
  * opinions, which does not bring a node back. */
 bool health_awaits_results(const struct core *core, int32_t node);
+
+/* The uptime of a host is also that of the site or server which its own checks ask. */
+enum state health_uptime_state(const struct core *core, int32_t node);
+
+/* Do the checks of its node make this member count as failed? Those that fail on the nodes of all
+ * members give no place to go to, and must not keep it from being repaired. */
+bool health_node_condemns(const struct core *core, int32_t member);
+
+/* Counts the members whose nodes are neither critical nor silent, up to `most`. */
+uint32_t health_count_usable_nodes(const struct core *core, const struct service *s, uint32_t most);
 
 #endif

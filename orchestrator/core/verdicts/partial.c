@@ -16,8 +16,10 @@ void partial_take_opinion(struct core *core, struct check *check, struct opinion
     if (opinion->failing_percent == 0)
         return;
     struct partial *partial = &core_change_check(core, check)->partial;
-    partial->cause =
-        (uint8_t)(change->failure_cause < CAUSE_COUNT ? change->failure_cause : CAUSE_NONE);
+    partial->cause = (uint8_t)(change->failure_cause <
+                                       (core->rules < RULES_EVIDENCE ? CAUSE_REPORTED : CAUSE_COUNT)
+                                   ? change->failure_cause
+                                   : CAUSE_NONE);
     text_copy(partial->failure, FAILURE_SIZE, change->failure == NULL ? "" : change->failure);
 }
 

@@ -81,6 +81,15 @@ static bool may_be_up(const struct core *core, const struct service *s)
     return count >= dependency_count_needed(core, s);
 }
 
+/* A check that may not act leaves the verdict of its member at WARNING. */
+static bool has_too_few_serving(const struct core *core, const struct service *s)
+{
+    uint32_t count = 0, needed = dependency_count_needed(core, s);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && count < needed; i++)
+        count += health_of_member(core, i).serving != SERVING_NO;
+    return count < needed;
+}
+
 static enum state judge_spread(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -104,6 +113,9 @@ static enum state judge_spread(const struct core *core, int32_t service)
     }
     if (!is_up)
         return STATE_UNKNOWN;
+    if ((!is_whole || dependency_has_share(s)) && core->rules >= RULES_EVIDENCE &&
+        has_too_few_serving(core, s))
+        return STATE_CRITICAL;
     return is_whole ? STATE_OK : STATE_WARNING;
 }
 

@@ -1,9 +1,9 @@
 /* Verdicts. A check: CRITICAL if as many of those able to see it, controllers and observers, say so
  * as `agree` asks for, else what a majority of them says, else UNKNOWN. With `confirm` the newest
- * answers of all together do for the `fall` or `rise` answers of one. A node: the worst of its node
- * checks. A member: CRITICAL when a check that may fail over, or its node, is CRITICAL. Checks
- * without `failover` can make at most a WARNING, and checks of a VIP never count for a member
- * (rules/address_check.h). */
+ * answers of all together do for the `fall` or `rise` answers of one, except for failures that may
+ * be a blip. A node: the worst of its node checks. A member: CRITICAL when a check that may fail
+ * over, or its node, is CRITICAL. Checks without `failover` can make at most a WARNING, and checks
+ * of a VIP never count for a member (rules/address_check.h). */
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include "orchestrator/base/text.h"
@@ -75,6 +75,13 @@ static void add_census(const struct census *census, bool with_doubt, struct coun
     }
 }
 
+/* Controllers that fail at the same time have seen one moment, which may be a blip. So their
+ * failures add up only if no wait would change the answer. */
+static bool is_certain(const struct opinion *o)
+{
+    return o->cause == CAUSE_REFUSED || survey_is_lost((enum cause)o->cause) || o->is_secondary;
+}
+
 /* with_doubt: what the newest answers say; else the opinions, which hold until `fall` or `rise`
  * answers have contradicted them. UNKNOWN is an abstention. presumes_ok: controllers that stood by
  * count as OK until they answer, as they would if they had run the check all the time. */
@@ -85,6 +92,7 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
     const struct check *check = core_check(core, i);
     struct count count = {.watchers = 0};
     struct assignment assignment;
+    bool is_patient = core->rules >= RULES_EVIDENCE && check_vote(check) != STATE_CRITICAL;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
         if ((!core->is_controller_list_known && !o->is_known) ||
@@ -96,7 +104,9 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
         if (!core_sees(core, seat))
             continue;
         bool doubts = o->is_known && o->attempts > 0;
-        uint8_t state = with_doubt && doubts ? o->suspect : o->state;
+        bool is_newest =
+            with_doubt && doubts && !(is_patient && o->suspect == STATE_CRITICAL && !is_certain(o));
+        uint8_t state = is_newest ? o->suspect : o->state;
         count.is_known |= o->is_known && !survey_is_elsewhere(check, o);
         count.has_doubt |= doubts;
         if (o->is_known && state == STATE_UNKNOWN)
@@ -107,10 +117,12 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
             continue;
         count.votes[state]++;
         count.urgent += state == STATE_WARNING && o->is_urgent;
-        count.answers[state] += with_doubt && doubts ? o->attempts : SETTLED;
+        count.answers[state] += is_newest ? o->attempts : SETTLED;
     }
+    const struct census *census = &core_check_more(core, check)->census;
+    bool is_falling = census->newest[STATE_CRITICAL] > census->votes[STATE_CRITICAL];
     if (!check->auto_observers)
-        add_census(&core_check_more(core, check)->census, with_doubt, &count);
+        add_census(census, with_doubt && !(is_patient && is_falling), &count);
     return count;
 }
 
@@ -304,7 +316,9 @@ static void report_check(struct core *core, int32_t i, const char *answer, struc
     check->told = (uint8_t)state;
 }
 
-void verdict_refresh_silence(struct core *core, int32_t i)
+static void refresh_members_of(struct core *core, int32_t node, struct effects *effects);
+
+void verdict_refresh_silence(struct core *core, int32_t i, struct effects *effects)
 {
     struct node *node = core_node(core, i);
     if (core->rules < RULES_HEALTH || health_judge_silence(core, i) == node->is_silent ||
@@ -318,6 +332,8 @@ void verdict_refresh_silence(struct core *core, int32_t i)
     core_mark_to_diagnose(core, node);
     stale_node(core, i);
     stale_behind(core, i);
+    if (core->rules >= RULES_EVIDENCE && core->critical_nodes > 0)
+        refresh_members_of(core, i, effects);
 }
 
 static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
@@ -325,7 +341,8 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
     struct node *node = core_node(core, i);
     struct tally tally = tally_checks(core, node->checks);
     bool is_changed = tally.state != node->verdict;
-    verdict_refresh_silence(core, i);
+    if (core->rules < RULES_EVIDENCE)
+        verdict_refresh_silence(core, i, effects);
     if (is_changed) {
         if (node->verdict == STATE_CRITICAL) {
             evidence_expire_node(core, i, true);
@@ -341,6 +358,7 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
         stale_node(core, i);
         stale_behind(core, i);
     }
+    verdict_refresh_silence(core, i, effects);
     if (tally.is_known && tally.state != node->told) {
         char word[NAME_SIZE];
         journal_add(effects, severity_of(tally.state), EVENT_NODE, node->name, "is %s (was %s)%s",
@@ -372,7 +390,7 @@ static void note_fall(struct core *core, int32_t i, enum state before)
 static const struct check *find_deciding_check(const struct core *core, const struct member *member)
 {
     struct tally tally = tally_checks(core, member->checks);
-    bool is_node_down = core_node(core, member->node)->verdict == STATE_CRITICAL;
+    bool is_node_down = health_node_condemns(core, (int32_t)(member - core_member(core, 0)));
     if (tally.worst == NONE || (is_node_down && tally.state != STATE_CRITICAL))
         return NULL;
     return core_check(core, tally.worst);
@@ -386,7 +404,12 @@ const char *core_member_text(const struct core *core, int32_t i, char text[TEXT_
     if (check != NULL)
         text_format(text, TEXT_SIZE, "%s: %s", core_check_name(core, check),
                     check->is_known ? core_check_more(core, check)->text : _("not checked yet"));
-    else if (node->verdict == STATE_CRITICAL)
+    else if (health_node_condemns(core, i) && tally_worst(core, node->checks) != NONE &&
+             health_serves(health_of_node(core, core_member(core, i)->node)))
+        text_format(text, TEXT_SIZE, _("check %s of node %s fails"),
+                    core_check_name(core, core_check(core, tally_worst(core, node->checks))),
+                    node->name);
+    else if (health_node_condemns(core, i))
         text_format(text, TEXT_SIZE, _("node %s is down"), node->name);
     return text;
 }
@@ -444,8 +467,7 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
 {
     struct member *member = core_member(core, i);
     struct tally tally = tally_checks(core, member->checks);
-    enum state state =
-        core_node(core, member->node)->verdict == STATE_CRITICAL ? STATE_CRITICAL : tally.state;
+    enum state state = health_node_condemns(core, i) ? STATE_CRITICAL : tally.state;
     if (state != member->verdict || member->is_known != tally.is_known)
         stale_service(core, member->service);
     member->is_known = tally.is_known;
@@ -464,6 +486,21 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
     }
 }
 
+/* The first and the last usable node of a service decide about the members on all others. */
+static void refresh_members_of(struct core *core, int32_t node, struct effects *effects)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        const struct service *s = core_service(core, core_member(core, i)->service);
+        refresh_member(core, i, effects);
+        if (core->rules < RULES_EVIDENCE || health_count_usable_nodes(core, s, 2) > 1)
+            continue;
+        stale_service(core, core_member(core, i)->service);
+        for (int32_t k = s->member_first; k < s->member_first + s->member_count; k++)
+            refresh_member(core, k, effects);
+    }
+}
+
 /* ---------------------------------------------------------------- the whole */
 
 static void refresh_target(struct core *core, const struct check *check, struct effects *effects)
@@ -471,7 +508,7 @@ static void refresh_target(struct core *core, const struct check *check, struct 
     if (check->scope == SCOPE_VIP) {
         stale_service(core, core_vip(core, check->target)->service);
     } else if (check->scope == SCOPE_MEMBER) {
-        verdict_refresh_silence(core, survey_node(core, check));
+        verdict_refresh_silence(core, survey_node(core, check), effects);
         int32_t service = core_member(core, check->target)->service;
         /* Any check may be a sign of life, or show that a secondary no longer works. */
         if (core_node_of(core, check->target)->is_silent ||
@@ -479,9 +516,7 @@ static void refresh_target(struct core *core, const struct check *check, struct 
             stale_service(core, service);
         refresh_member(core, check->target, effects);
     } else if (refresh_node(core, check->target, effects)) {
-        int32_t i = core_node(core, check->target)->members;
-        for (; i != NONE; i = core_member(core, i)->next_on_node)
-            refresh_member(core, i, effects);
+        refresh_members_of(core, check->target, effects);
     }
 }
 

@@ -15,7 +15,7 @@ void verdict_report(struct core *core, int32_t check, const char *answer, struct
 void verdict_refresh(struct core *core, struct effects *effects);
 
 /* Call this when a login to the node has begun to work or to fail; see health_is_silent. */
-void verdict_refresh_silence(struct core *core, int32_t node);
+void verdict_refresh_silence(struct core *core, int32_t node, struct effects *effects);
 
 /* Forget what this controller thought (it began anew, or said that it cannot see). */
 void verdict_forget(struct core *core, uint32_t controller);

@@ -13,7 +13,7 @@ enum {
     EPISODES_MIN = 4,    /* Failures in a row are one episode. */
 };
 
-enum { CALM_GAPS = 10, CALM_MIN = 32, FADING_PERCENT = 45, PERCENT_STEP = 20 };
+enum { QUIET_GAPS = 4, CALM_GAPS = 10, CALM_MIN = 32, FADING_PERCENT = 45, PERCENT_STEP = 20 };
 
 enum {
     AFTER_ERROR = 24,  /* So many results are wanted after a single error, */
@@ -23,7 +23,7 @@ enum {
 };
 
 enum { HELD_REPEATS = 8, FREQUENT_REPEATS = 20 };
-enum { QUICK_US = 50000, SLOW_US = 1000000, FIRST_HOLD_US = 10000, HOLD_US = 250000 };
+enum { QUICK_US = 50000, SLOW_US = 1000000, FIRST_HOLD_US = 250000, LAST_HOLD_US = 4000000 };
 
 static uint32_t clamp(int64_t number, uint32_t min, uint32_t max)
 {
@@ -161,6 +161,8 @@ static void follow_share(struct window *w, bool has_failed, bool has_filled)
         w->failing = is_fading ? FAILING_PARTLY : FAILING_CLEARLY;
     if (gets_clear || has_filled || (has_failed && (is_far || gets_most)))
         w->percent = percent;
+    if (w->wanted == 0 && f.newest * w->percent >= QUIET_GAPS * 100)
+        w->wanted = 1; /* It may be over, which is soon known at the faster pace. */
 }
 
 /* ---------------------------------------------------------------- runs of failures */
@@ -179,17 +181,18 @@ static void plan_repetition(struct window *w, const struct sample *s)
         run->repeat_us = 0;
 }
 
-/* To hold a failure back delays the verdict about a real one. Only a target that has failed at
- * random is worth a noticeable delay, which also keeps its errors out of the log. */
+/* Holding the first failure keeps random errors out of the log. Holding the deciding one costs no
+ * time unless the answers are too slow for their repetitions to fit between the retries. */
 static bool holds_back(const struct window *w, const struct sample *s)
 {
     const struct failure_run *run = &w->run;
-    if (run->repeat_us == 0 || s->weight == SAMPLE_ALONE || (run->is_slow && w->slow_memory == 0) ||
-        (w->errors == 0 && s->weight == SAMPLE_ALERTS) ||
+    if (w->errors == 0 || run->repeat_us == 0 || (run->is_slow && w->slow_memory == 0) ||
         (w->failing == FAILING_NOT && run->results > HELD_REPEATS))
         return false;
-    return run->results == 1 ||
-           run->held_us + run->repeat_us <= (w->errors > 0 ? HOLD_US : FIRST_HOLD_US);
+    if (s->is_deciding)
+        return run->held_us < LAST_HOLD_US;
+    return s->is_shared && !run->is_passed_on &&
+           (run->results == 1 || run->held_us + run->repeat_us <= FIRST_HOLD_US);
 }
 
 static bool add_failure(struct window *w, const struct sample *s, bool is_beat)
@@ -205,17 +208,17 @@ static bool add_failure(struct window *w, const struct sample *s, bool is_beat)
         w->outage_memory = 0;
     }
     plan_repetition(w, s);
-    if (run->is_passed_on)
-        return s->is_early && !s->is_down;
-    run->is_passed_on = !holds_back(w, s);
-    run->held_us += run->repeat_us;
-    return !run->is_passed_on;
+    if (run->is_passed_on && !run->is_held && s->is_early)
+        return !s->is_down;
+    run->is_held = holds_back(w, s);
+    run->is_passed_on |= !run->is_held;
+    run->held_us += run->is_held ? run->repeat_us : 0;
+    return run->is_held;
 }
 
 bool window_wants_repetition(const struct window *w, int64_t spare_us)
 {
-    return w->run.repeat_us > 0 &&
-           (!w->run.is_passed_on || 2 * (int64_t)w->run.repeat_us <= spare_us);
+    return w->run.repeat_us > 0 && (w->run.is_held || 2 * (int64_t)w->run.repeat_us <= spare_us);
 }
 
 /* A few packets say little, so each one counts while the loss is being measured. */
@@ -273,7 +276,7 @@ bool window_add(struct window *w, const struct sample *s)
     if (s->is_failure)
         return add_failure(w, s, is_beat);
     bool was_full = w->length == LONG;
-    bool is_repetition = w->run.results > 0 && (!w->run.is_passed_on || s->is_early);
+    bool is_repetition = w->run.results > 0 && (w->run.is_held || s->is_early);
     bool has_failed = w->run.results > 0 && end_run(w, s, is_repetition) > 0;
     bool ends_outage = has_failed && s->is_down; /* It must not merge with the next one. */
     note_duration(w, s);

@@ -2,8 +2,8 @@
  * of opinion.h does, and answers two questions.
  *
  * Is this failure chance? Among enough checks, random errors do come `fall` times in a row. So the
- * check is repeated while it waits for its retry; a success counts, and a failure does not. If the
- * failures of several controllers add up, there is no such wait, and each is held back briefly.
+ * check is repeated while it waits for its retry; a success counts, and a failure does not. Of a
+ * target that has failed at random, the first and the deciding failure wait for those repetitions.
  *
  * Does the target fail now and then? Each step of the suspicion asks for more results, at a faster
  * pace. Outages are left out, unless a node has one after another. Retries are left out because
@@ -18,18 +18,13 @@
 
 enum { WINDOW_MOST_PERCENT = 55 }; /* Such a figure hardly arises if most requests succeed. */
 
-enum sample_weight {
-    SAMPLE_ALONE,  /* A verdict needs the retries of this controller. */
-    SAMPLE_ALERTS, /* A failure makes the other controllers run the check. */
-    SAMPLE_DECIDES /* They may have failed already. */
-};
-
 struct sample { /* a result that says whether the target serves */
     int64_t duration_us;
-    enum sample_weight weight;
     uint8_t packets, lost_percent; /* of a ping */
     uint8_t repeats;               /* A failure is worth so many, unless errors are frequent. */
     bool is_failure;
+    bool is_shared;   /* A doubt goes into the log, where a certain one may decide. */
+    bool is_deciding; /* One more failure changes the opinion. */
     bool is_extra;    /* It did not run at a beat. */
     bool is_early;    /* It is a repetition that has ended before the retry was due. */
     bool is_down;     /* The target did not count as working when this result came. */
@@ -39,11 +34,12 @@ struct sample { /* a result that says whether the target serves */
 };
 
 struct failure_run {        /* the failures since the last success */
-    uint32_t held_us;       /* The repetitions have delayed the first one by so much. */
+    uint32_t held_us;       /* They have been held back for so long. */
     uint32_t repeat_us;     /* The next repetition should take so long; 0: None is wanted. */
     uint8_t results, beats; /* Beats are the results that were no retries or repetitions. */
     bool is_shortened;      /* repeat_us is the timeout of that repetition. */
     bool is_passed_on;      /* The damping has seen some. */
+    bool is_held;           /* It has not seen the newest one, and waits for its repetition. */
     bool is_outage, is_slow;
 };
 

@@ -8,4 +8,7 @@
 json_t *report_consequences(const struct ctl *ctl, const Ephor__Policy *active,
                             const ProtobufCBinaryData *policy);
 
+/* Prints the checks that may act on an existing service, and did not before. */
+void report_new_powers(const Ephor__Policy *active, const Ephor__Policy *fresh);
+
 #endif

@@ -93,19 +93,21 @@ struct sides {
     char digest[DIGEST_SIZE];
 };
 
-/* The releases up to 0.3.0 are recognised by what their API lacks: two of them report 0.2.0. */
+/* The releases are recognised by what their API lacks: two of them report 0.2.0. */
 static enum policy_form find_daemons_form(const struct ctl *ctl, const json_t *config)
 {
     struct api_answer answer;
     struct errbuf e;
     if (json_object_get(config, "file_is_outdated") == NULL)
         return POLICY_FORM_0_1;
+    if (json_flag(config, "has_written_budgets"))
+        return POLICY_FORM_CURRENT;
     if (strlen(json_text(config, "digest")) > EXPANSION_DIGEST_LENGTH ||
         api_call_server(&ctl->server, route_path(HANDLER_DISCOVERY), NULL, ELECTION_MS, &answer,
                         &e) != ERR_OK)
-        return POLICY_FORM_CURRENT;
+        return POLICY_FORM_0_4;
     api_answer_close(&answer);
-    return answer.status == 404 ? POLICY_FORM_0_2 : POLICY_FORM_CURRENT;
+    return answer.status == 404 ? POLICY_FORM_0_2 : POLICY_FORM_0_4;
 }
 
 static int load_file(const struct ctl *ctl, struct sides *sides)
@@ -229,7 +231,9 @@ static void print_warnings(const struct ctl *ctl, const struct sides *sides)
 
 static json_t *find_consequences(const struct ctl *ctl, const struct sides *sides, bool is_change)
 {
-    return is_change && sides->form == POLICY_FORM_CURRENT
+    if (is_change && !ctl->is_json)
+        report_new_powers(sides->policy, conf_policy(sides->conf));
+    return is_change && sides->form <= POLICY_FORM_0_4
                ? report_consequences(ctl, sides->policy, conf_packed(sides->conf))
                : json_null();
 }

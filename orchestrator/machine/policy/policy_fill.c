@@ -75,6 +75,7 @@ static void fill_service(const Ephor__Service *from, struct core *core, int32_t 
         .restart_timeout_ms = from->restart == NULL ? 0 : from->restart->timeout_ms,
         .start_timeout_ms = from->start == NULL ? 0 : from->start->timeout_ms,
         .stop_timeout_ms = from->stop == NULL ? 0 : from->stop->timeout_ms,
+        .written_budgets = from->written_budgets,
     };
 #define COPY(member, ...) settings.member = from->member;
     SERVICE_SETTINGS(COPY)
@@ -127,12 +128,24 @@ static bool is_of_host(const Ephor__Check *check)
     return check->port == 22;
 }
 
+static bool has_thresholds(const Ephor__Check *check)
+{
+    for (size_t i = 0; i < check->n_params; i++)
+        if (strstr(check->params[i], "critical=") != NULL)
+            return true;
+    return strcmp(check->type, "snmp") == 0;
+}
+
 static void fill_rules(const Ephor__Check *from, struct check *to)
 {
     to->confirm = from->confirm;
     to->asks_holder = from->kind == EPHOR__CHECK_KIND__HOLDER;
     to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
     to->is_of_host = is_of_host(from);
+    to->has_thresholds = has_thresholds(from);
+    to->is_connection = from->kind == EPHOR__CHECK_KIND__TCP;
+    to->is_request = !to->is_ping && (to->is_connection || from->kind == EPHOR__CHECK_KIND__HTTP ||
+                                      from->kind == EPHOR__CHECK_KIND__TALK);
     to->covers_host = strcmp(from->type, "host") == 0;
     to->asks_fence = from->kind == EPHOR__CHECK_KIND__FENCE_DEVICE;
     to->runs_on_node = policy_is_remote_check(from) && !to->asks_fence;

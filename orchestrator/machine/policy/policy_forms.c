@@ -1,34 +1,74 @@
 #include "orchestrator/machine/policy/policy_forms.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
+#include "orchestrator/machine/policy/policy_source.h"
+#include "orchestrator/proto/compressed.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static ProtobufCBinaryData remove_placement(const ProtobufCBinaryData *bytes)
+/* These are the values in the source for which `written_budgets` has a bit. */
+static const char *const written_defaults[] = {"\trestart_budget=3", "\tmoves_max=6"};
+
+/* Returns whether the text had any. */
+static bool remove_written_defaults(ProtobufCBinaryData *text)
+{
+    size_t kept = 0, before = text->len;
+    for (size_t at = 0; at < before; at++) {
+        for (size_t i = 0; i < 2 && text->data[at] == '\t'; i++)
+            if (text_starts_with((char *)text->data + at, written_defaults[i]))
+                at += strlen(written_defaults[i]);
+        text->data[kept++] = text->data[at];
+    }
+    text->len = kept;
+    return kept < before;
+}
+
+/* The source is replaced by `text`, or left out if that is empty. */
+static ProtobufCBinaryData repack(const ProtobufCBinaryData *bytes, const ProtobufCBinaryData *text,
+                                  enum policy_form form)
 {
     struct arena arena = {.blocks = NULL};
+    struct buf source;
     Ephor__Policy *policy = policy_unpack(bytes, &arena);
     PRE(policy != NULL);
-    for (size_t i = 0; i < policy->n_checks; i++)
+    for (size_t i = 0; i < policy->n_services; i++)
+        policy->services[i]->written_budgets = 0;
+    for (size_t i = 0; i < policy->n_checks && form == POLICY_FORM_0_1; i++)
         policy->checks[i]->placement = EPHOR__PLACEMENT__PLACEMENT_FIXED;
+    buf_init(&source, SOURCE_MAX);
+    if (text->len > 0 && form == POLICY_FORM_0_4)
+        compressed_append(&source, text, NULL);
+    policy->source = (ProtobufCBinaryData){.data = (uint8_t *)source.data, .len = source.size};
     ProtobufCBinaryData packed = policy_pack(policy);
+    buf_close(&source);
     arena_close(&arena);
     return packed;
 }
 
+static ProtobufCBinaryData copy_bytes(const ProtobufCBinaryData *bytes)
+{
+    uint8_t *copy = malloc(bytes->len);
+    PRE(copy != NULL);
+    memcpy(copy, bytes->data, bytes->len);
+    return (ProtobufCBinaryData){.data = copy, .len = bytes->len};
+}
+
 ProtobufCBinaryData policy_in_form(const ProtobufCBinaryData *policy, enum policy_form form)
 {
-    const ProtobufCBinaryData known =
-        form == POLICY_FORM_CURRENT ? *policy : policy_sections(policy).expansion;
-    if (form == POLICY_FORM_0_1)
-        return remove_placement(&known);
-    uint8_t *copy = malloc(known.len);
-    PRE(copy != NULL);
-    memcpy(copy, known.data, known.len);
-    return (ProtobufCBinaryData){.data = copy, .len = known.len};
+    if (form == POLICY_FORM_CURRENT)
+        return copy_bytes(policy);
+    const struct policy_sections sections = policy_sections(policy);
+    const ProtobufCBinaryData *known = form == POLICY_FORM_0_4 ? policy : &sections.expansion;
+    ProtobufCBinaryData text = compressed_read(&sections.source, NULL);
+    ProtobufCBinaryData result = remove_written_defaults(&text) || form == POLICY_FORM_0_1
+                                     ? repack(known, &text, form)
+                                     : copy_bytes(known);
+    free(text.data);
+    return result;
 }
 
 void policy_digest_in_form(const ProtobufCBinaryData *policy, enum policy_form form,

@@ -8,7 +8,8 @@
 
 enum policy_form {
     POLICY_FORM_CURRENT,
-    POLICY_FORM_0_2, /* It has no source. */
+    POLICY_FORM_0_4, /* It does not show that a budget with its default value was written. */
+    POLICY_FORM_0_2, /* It also has no source. */
     POLICY_FORM_0_1, /* Its checks also have no placement. */
     POLICY_FORM_COUNT,
 };

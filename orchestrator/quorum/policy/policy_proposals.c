@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_diff.h"
 #include "orchestrator/machine/policy/policy_fields.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
 #include "orchestrator/machine/policy/policy_source.h"
@@ -359,6 +360,16 @@ static bool is_in_force(const struct quorum *q, const Ephor__PolicyOffer *offer)
                                              : digest_matches(offer->digest, active));
 }
 
+/* An earlier release has applied this very file. Only a reload adds what that one left out. */
+static bool is_in_force_as_released(const struct quorum *q, const Ephor__PolicyOffer *offer)
+{
+    char digest[DIGEST_SIZE];
+    if (offer->asked || q->machine.core == NULL)
+        return false;
+    policy_digest_in_form(&q->offers.policy->bytes, POLICY_FORM_0_4, digest);
+    return digest_matches(digest, q->machine.policy_digest);
+}
+
 /* A start succeeds with the active policy. */
 static void refuse_older_file(struct quorum *q, const Ephor__PolicyOffer *offer, const char *text)
 {
@@ -382,6 +393,9 @@ static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
     if (stands_without(q) != NULL) {
         reply(q, false, offer->sequence, true, stands_without(q));
     } else if (is_in_force(q, offer)) {
+        reply(q, false, offer->sequence, true, "unchanged");
+    } else if (is_in_force_as_released(q, offer)) {
+        file_base_set_digest(q, q->machine.policy_digest);
         reply(q, false, offer->sequence, true, "unchanged");
     } else if (is_of_old(q, offer, text)) {
         refuse_older_file(q, offer, text);

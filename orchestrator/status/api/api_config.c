@@ -31,6 +31,7 @@ void api_config(const struct view *view, struct buf *out)
     else
         jsonw_int(&w, "number", (int64_t)machine_policy_number(machine));
     jsonw_text(&w, "digest", machine->policy_digest);
+    jsonw_bool(&w, "has_written_budgets", true);
     jsonw_array(&w, "history");
     for (uint32_t i = 0; i < machine->history.count; i++)
         write_policy(&w, machine, &machine->history.policies[i]);

@@ -121,8 +121,7 @@ static struct change look_at(struct archive *archive, const struct machine *mach
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {
         /* The share of a node includes its outages, which are already counted. */
-        c.state =
-            change_of(health_of_node(core, i), core_node(core, object.node = i)->verdict).state;
+        c.state = (uint8_t)health_uptime_state(core, object.node = i);
     } else if (kind == ARCHIVE_CHECK) {
         c.state = (uint8_t)election_check_state(core, core_check(core, object.check = i));
     } else if (!election_excuses_member(core, i)) {

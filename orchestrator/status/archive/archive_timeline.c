@@ -72,9 +72,12 @@ static void copy_change(const struct copy *c, const struct timeline_event *event
                   .holder = event->node[0] == '\0' ? 0 : archive_holder(archive, event->node)};
     if (c->is_planned != NULL)
         c->is_planned[service] = event->is_planned;
-    if (change.wall_ms >= c->from_ms &&
-        (!past_newest(past, &newest) || newest.wall_ms <= change.wall_ms))
-        archive_add_change(archive, ARCHIVE_SERVICE, service, &change);
+    bool has_past = past_newest(past, &newest);
+    if (change.wall_ms < c->from_ms || (has_past && newest.wall_ms > change.wall_ms))
+        return;
+    if (has_past)
+        change.wall_ms = later(change.wall_ms - event->age_ms, later(newest.wall_ms, c->floor_ms));
+    archive_add_change(archive, ARCHIVE_SERVICE, service, &change);
 }
 
 /* Leased addresses ended in this time, and no check had a verdict. */

@@ -225,6 +225,22 @@ static void date_back(struct incidents *all, const struct core *core,
     }
 }
 
+/* An incident lasts as long as its failure, as in the availability. */
+static void date_by_results(struct incidents *all, const struct core *core,
+                            const struct timeline_event *change)
+{
+    int64_t at_ms = change->wall_ms - change->age_ms;
+    for (struct incident *i = all->list; i < all->list + all->count; i++) {
+        if (strcmp(service_name(core_service(core, i->service)), change->service) != 0)
+            continue;
+        if (i->number == change->index && at_ms < i->seen_wall_ms)
+            i->seen_wall_ms = at_ms;
+        else if (i->over_wall_ms == change->wall_ms && at_ms > i->seen_wall_ms &&
+                 at_ms > i->decided_wall_ms)
+            i->over_wall_ms = at_ms;
+    }
+}
+
 /* ---------------------------------------------------------------- before RULES_HEALTH */
 
 /* The releases have stored the rule of a decision only as a citation in its text. */
@@ -289,4 +305,6 @@ void incidents_find(struct incidents *all, const struct view *view)
     for (uint32_t i = 0; i < t->count; i++)
         if (t->events[i].is_reported)
             date_back(all, view->core, &t->events[i]);
+        else if (t->events[i].age_ms > 0)
+            date_by_results(all, view->core, &t->events[i]);
 }

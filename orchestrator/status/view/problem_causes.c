@@ -105,7 +105,7 @@ static int32_t explain_member(const struct links *l, int32_t member)
 {
     const struct member *m = core_member(l->core, member);
     int32_t check = view_main_check(l->core, m->checks);
-    if (core_node(l->core, m->node)->verdict == STATE_CRITICAL)
+    if (health_node_condemns(l->core, member))
         return l->node[m->node];
     return explain_check(l, m->node,
                          (struct symptom){check, check == NONE

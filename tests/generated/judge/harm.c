@@ -242,9 +242,13 @@ void gen_harm_check_command(struct gen_judge *j, const struct gen_command *c)
     /* A node that its source has dropped comes back as a new one. */
     bool may_be_new =
         gen_is_discovered(&j->w->in, c->node) && gen_has(j->records[c->service].events, ON_OMITTED);
-    if (c->order != 0 && !may_be_new && (c->verb == DO_RESTART || c->verb == DO_RESTART_PROMOTED))
+    uint64_t *counted = &j->records[c->service].restart_orders[c->node];
+    if (c->order == 0 || may_be_new || (c->verb != DO_RESTART && c->verb != DO_RESTART_PROMOTED))
+        return;
+    if (c->order != *counted) /* A boot makes a node carry out an unfinished order again. */
         check_budget(j, c->service, &j->records[c->service].restarts[c->node], RESTART_WINDOW_MS,
                      GEN_RESTARTS_MAX, "restarts");
+    *counted = c->order;
 }
 
 void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)

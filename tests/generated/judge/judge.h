@@ -102,6 +102,7 @@ struct gen_record { /* of one service */
     int64_t reason_ms, request_ms;
     int32_t served_node;
     struct gen_times restarts[GEN_NODES], moves;
+    uint64_t restart_orders[GEN_NODES]; /* the newest that was counted */
     /* outages.c */
     uint32_t claims, unprobed, armed; /* bits of nodes */
     int32_t attempts, retries;        /* The second omits the first start. */

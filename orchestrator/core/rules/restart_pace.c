@@ -1,0 +1,107 @@
+#include "orchestrator/core/rules/restart_pace.h"
+
+#include "orchestrator/base/text.h"
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/rules/budget.h"
+#include "orchestrator/core/rules/shared_cause.h"
+
+enum { FIRST_PAUSE_MS = 2000, START_PAUSE_MS = 30000, BEYOND_BUDGET_MS = 5000 };
+enum { LONG_PAUSE_TRY = 6, LONG_PAUSE_MS = 300000, DOUBLINGS_MAX = 5 };
+
+static const struct service_settings *settings_of(const struct core *core, int32_t member)
+{
+    return service_settings(core_service(core, core_member(core, member)->service));
+}
+
+static uint32_t tries_of(const struct core *core, int32_t member)
+{
+    return core_member_more(core, core_member(core, member))->tries;
+}
+
+static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
+{
+    if (has_failed)
+        return tries > DOUBLINGS_MAX ? OUTAGE_PAUSE_MS : (int64_t)FIRST_PAUSE_MS << (tries - 1);
+    return tries == 1 ? START_PAUSE_MS : tries == LONG_PAUSE_TRY ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
+}
+
+/* The tries that come before a move have no pause. A short window asks for short pauses. */
+static int64_t end_of_pause_ms(const struct core *core, int32_t member, int64_t least_ms)
+{
+    const struct member_instance *instance = ledger_instance_of(core, member);
+    const struct service_settings *settings = settings_of(core, member);
+    uint32_t tries = tries_of(core, member);
+    if (tries == 0 || tries < settings->restart_tries || instance->restarted_ms == 0)
+        return 0;
+    int64_t pause_ms = choose_pause_ms(tries, instance->is_restart_failed);
+    if (settings_limit_restarts(settings)) /* Quick tries would spend it before the cause ends. */
+        least_ms = least_ms > START_PAUSE_MS ? least_ms : START_PAUSE_MS;
+    pause_ms = pause_ms > least_ms ? pause_ms : least_ms;
+    return instance->restarted_ms + (pause_ms < settings->restart_window_ms / 2
+                                         ? pause_ms
+                                         : settings->restart_window_ms / 2);
+}
+
+int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member)
+{
+    return end_of_pause_ms(core, member, 0);
+}
+
+static bool is_relapse(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct budget *falls = &core_member_more(core, m)->falls;
+    int64_t restarted_ms = ledger_instance_of(core, member)->restarted_ms;
+    return tries_of(core, member) == 0 && falls->count > 1 && falls->at_ms[1] <= restarted_ms &&
+           m->since_ms < falls->at_ms[1] + OUTAGE_PAUSE_MS;
+}
+
+static int64_t affordable_ms(const struct core *core, int32_t member, bool can_move)
+{
+    const struct member *m = core_member(core, member);
+    const struct service_settings *settings = settings_of(core, member);
+    int64_t next_ms = budget_next_ms(&core_member_more(core, m)->restarts, core->at_ms,
+                                     settings->restart_window_ms, settings->restart_budget);
+    if (settings_limit_restarts(settings) || m->verdict != STATE_CRITICAL)
+        return next_ms;
+    int64_t due_ms = m->since_ms;
+    if (can_move || !shared_cause_is_refusing(core, member))
+        due_ms += BEYOND_BUDGET_MS;
+    if (can_move && is_relapse(core, member))
+        return due_ms;
+    return due_ms < next_ms ? due_ms : next_ms;
+}
+
+const char *restart_pace_obstacle(const struct core *core, const struct rule_trace *trace,
+                                  int32_t member, bool can_move, struct decision *d,
+                                  char text[LINE_SIZE])
+{
+    const struct service_settings *settings = settings_of(core, member);
+    int64_t budget_ms = affordable_ms(core, member, can_move);
+    int64_t pause_ms = end_of_pause_ms(core, member, can_move ? OUTAGE_PAUSE_MS : 0);
+    char wait[32];
+    if (budget_ms == NEVER_MS)
+        return _("the policy allows no restarts");
+    if (budget_ms <= core->at_ms && pause_ms <= core->at_ms)
+        return NULL;
+    rule_wake(d, budget_ms > pause_ms ? budget_ms : pause_ms);
+    if (budget_ms > pause_ms && can_move && is_relapse(core, member) &&
+        !settings_limit_restarts(settings))
+        return _("it has failed again soon after its last restart");
+    if (budget_ms > pause_ms)
+        text_format(text, LINE_SIZE,
+                    _("all %u restarts of the period are used; the next one is possible in %s"),
+                    settings->restart_budget, rule_time_left(core, trace, budget_ms, wait));
+    else
+        text_format(text, LINE_SIZE, _("try %u has not helped; the next one is in %s"),
+                    tries_of(core, member), rule_time_left(core, trace, pause_ms, wait));
+    return text;
+}
+
+bool restart_pace_is_early(const struct core *core, int32_t member)
+{
+    return core_service(core, core_member(core, member)->service)->can_restart &&
+           tries_of(core, member) < settings_of(core, member)->restart_budget &&
+           restart_pace_pause_end_ms(core, member) > core->at_ms;
+}

@@ -1,0 +1,34 @@
+/* Rule 9: when is a failed member restarted? It serves no client, so a restart costs none, and
+ * Ephor never gives up. The first try comes at once. The later ones have pauses, which end when the
+ * member has worked:
+ *
+ *     the last command has failed          2 s, 4 s, 8 s, and so on up to a minute
+ *     it has succeeded                     30 s, then a minute; the service may still be starting
+ *     another member can take over         a minute, in which the service normally moves
+ *
+ * Nothing tells a slow start from a useless one. So one pause lasts five minutes, lest a start
+ * that needs more than a minute be interrupted for ever.
+ *
+ * A budget that the file sets is a hard limit, and its pauses begin with 30 s. Beyond the default
+ * one, a failure has to last a few seconds: the service can move first, and a server that recovers
+ * by itself is left alone. The service also moves first if its member fails twice within a minute.
+ */
+#ifndef CORE_RULES_RESTART_PACE_H
+#define CORE_RULES_RESTART_PACE_H
+
+#include "orchestrator/core/rules/rule_trace.h"
+
+enum { OUTAGE_PAUSE_MS = 60000 }; /* No default limit leaves an outage alone for longer. */
+
+/* Returns when the pause after the member's last try ends, or 0. */
+int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member);
+
+/* Returns what delays the restart, or NULL. `can_move` says that another member can take over. */
+const char *restart_pace_obstacle(const struct core *core, const struct rule_trace *trace,
+                                  int32_t member, bool can_move, struct decision *d,
+                                  char text[LINE_SIZE]);
+
+/* Does the member only wait for its next try, and has it had few of them? */
+bool restart_pace_is_early(const struct core *core, int32_t member);
+
+#endif

@@ -1,0 +1,148 @@
+/* Which failures skip the wait for retries, and which checks say that something is down. */
+#include "orchestrator/core/verdicts/health.h"
+#include "tests/health/restraint.h"
+
+SUITE(.setup = draw_up, .teardown = end);
+
+enum { N1, N2 };
+enum { FIRST = 2, SECOND }; /* further checks */
+
+static void doubt(uint32_t seat, enum cause cause, enum state opinion, uint32_t attempts)
+{
+    struct opinion_change change = {.check = ON_N1,
+                                    .state = opinion,
+                                    .text = "so",
+                                    .suspect = STATE_CRITICAL,
+                                    .attempts = attempts,
+                                    .cause = cause};
+    bench_take(&b, (struct fact){.kind = FACT_OPINIONS,
+                                 .opinions = {seat, b.core->policy_index, &change, 1}});
+}
+
+static const struct {
+    enum cause cause;
+    bool is_certain;
+} causes[] = {{CAUSE_REFUSED, true}, {CAUSE_SILENT, true}, {CAUSE_UNREACHABLE, true},
+              {CAUSE_WRONG, false},  {CAUSE_HUNG, false},  {CAUSE_BROKEN, false}};
+
+TEST(only_certain_failures_of_one_moment_add_up, .rows = COUNT_OF(causes))
+{
+    begin_with_three_controllers();
+    core_check(b.core, ON_N1)->fall = 3;
+    core_check(b.core, ON_N1)->confirm = true;
+    for (uint32_t seat = 1; seat <= 3; seat++)
+        doubt(seat, causes[_i].cause, STATE_OK, 2);
+    ck_assert_int_eq(restarts(ON_N1), causes[_i].is_certain);
+    for (uint32_t seat = 1; seat <= 2; seat++)
+        doubt(seat, causes[_i].cause, STATE_CRITICAL, 0);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+static void add_backups(struct core *core)
+{
+    for (int32_t node = N1; node <= N2; node++) {
+        core_set_check_id(core, FIRST + node, node == N1 ? "node/n1/backup" : "node/n2/backup");
+        core_check(core, FIRST + node)->scope = SCOPE_NODE;
+        core_check(core, FIRST + node)->target = node;
+        core_check(core, FIRST + node)->failover = true;
+    }
+}
+
+static void begin_with(void (*adjust)(struct core *core))
+{
+    draft.more_checks = 2;
+    draft.adjust = adjust;
+    begin();
+}
+
+TEST(a_check_of_a_node_moves_a_working_service_without_an_outage)
+{
+    begin_with(add_backups);
+    fails(FIRST, CAUSE_WRONG);
+    ck_assert(leaves("n1") && restarts(ON_N1) == 0);
+    ck_assert(health_serves(health_of_member(b.core, ON_N1)));
+    ck_assert(health_serves(health_of_node(b.core, N1)));
+}
+
+TEST(a_check_that_fails_on_all_nodes_blocks_no_repair)
+{
+    begin_with(add_backups);
+    fails(SECOND, CAUSE_WRONG);
+    fails(FIRST, CAUSE_WRONG);
+    ck_assert(!leaves("n1") && health_serves(health_of_service(b.core, 0)));
+    bench_wait(&b, RETURN_MS);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    ck_assert(leaves("n1"));
+}
+
+TEST(the_service_moves_to_the_first_node_whose_check_passes_again)
+{
+    begin_with(add_backups);
+    fails(SECOND, CAUSE_WRONG);
+    fails(FIRST, CAUSE_WRONG);
+    passes(SECOND);
+    ck_assert(leaves("n1"));
+}
+
+static void add_pages(struct core *core)
+{
+    for (int32_t member = ON_N1; member <= ON_N2; member++) {
+        core_set_check_id(core, FIRST + member, member == ON_N1 ? "web/n1/page" : "web/n2/page");
+        core_check(core, FIRST + member)->scope = SCOPE_MEMBER;
+        core_check(core, FIRST + member)->target = member;
+    }
+}
+
+static const struct {
+    bool is_request, is_connection, has_thresholds; /* of the check without `failover` */
+    bool is_other_thorough, is_down;
+} pages[] = {{true, false, false, false, true},
+             {true, false, false, true, false},
+             {true, true, false, false, false},
+             {true, false, true, false, false},
+             {false, false, false, false, false}};
+
+TEST(a_check_that_may_not_act_still_measures_clients, .rows = COUNT_OF(pages))
+{
+    begin_with(add_pages);
+    struct check *page = core_check(b.core, FIRST);
+    page->is_request = pages[_i].is_request;
+    page->is_connection = pages[_i].is_connection;
+    page->has_thresholds = pages[_i].has_thresholds;
+    core_check(b.core, ON_N1)->is_request = pages[_i].is_other_thorough;
+    fails(FIRST, CAUSE_WRONG);
+    ck_assert_int_eq(health_of_service(b.core, 0).serving == SERVING_NO, pages[_i].is_down);
+    ck_assert(!leaves("n1") && restarts(ON_N1) == 0);
+}
+
+static void add_site(struct core *core)
+{
+    for (int32_t i = FIRST; i <= SECOND; i++) {
+        core_set_check_id(core, i, i == FIRST ? "node/n3/ping" : "node/n3/page");
+        core_check(core, i)->scope = SCOPE_NODE;
+        core_check(core, i)->target = 2;
+    }
+    core_check(core, FIRST)->is_ping = core_check(core, SECOND)->is_request = true;
+    core_node(core, 2)->is_seen_only = true;
+}
+
+static const struct {
+    enum cause ping, page;
+    bool is_down, loses_uptime;
+} sites[] = {{CAUSE_SILENT, CAUSE_NONE, false, false},
+             {CAUSE_SILENT, CAUSE_SILENT, true, true},
+             {CAUSE_NONE, CAUSE_WRONG, false, true}};
+
+TEST(a_host_is_judged_by_its_requests_before_its_pings, .rows = COUNT_OF(sites))
+{
+    draft.nodes = 3;
+    begin_with(add_site);
+    bench_reach(&b, "n3", false);
+    if (sites[_i].ping != CAUSE_NONE)
+        fails(FIRST, sites[_i].ping);
+    if (sites[_i].page != CAUSE_NONE)
+        fails(SECOND, sites[_i].page);
+    ck_assert_int_eq(health_of_node(b.core, 2).serving == SERVING_NO, sites[_i].is_down);
+    ck_assert_int_eq(health_uptime_state(b.core, 2) == STATE_CRITICAL, sites[_i].loses_uptime);
+}
