@@ -55,7 +55,7 @@ CORE_SOURCES = \
 	orchestrator/core/past/move_guards.c orchestrator/core/past/move_guards.h \
 	orchestrator/core/past/past.h \
 	orchestrator/core/past/restart.c orchestrator/core/past/restart.h \
-	orchestrator/core/past/restart_limits.c \
+	orchestrator/core/past/restart_budget.c orchestrator/core/past/restart_turns.c \
 	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
 	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
 	orchestrator/core/plan/goals.c \
@@ -145,6 +145,7 @@ CORE_SOURCES = \
 	orchestrator/core/state/snapshot_visit.h \
 	orchestrator/core/state/snapshot_whole.c \
 	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
+	orchestrator/core/verdicts/agreement.c orchestrator/core/verdicts/agreement.h \
 	orchestrator/core/verdicts/check_news.c orchestrator/core/verdicts/check_news.h \
 	orchestrator/core/verdicts/controller_facts.c \
 	orchestrator/core/verdicts/controllers.c orchestrator/core/verdicts/controllers.h \

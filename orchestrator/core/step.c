@@ -101,6 +101,27 @@ static bool is_outvoted(const struct core *core, const struct check *check,
            core_check_more(core, check)->text[0] != '\0' && core_is_gathered(core, NULL, NULL);
 }
 
+static void replace_opinion(struct core *core, struct check *check, struct opinion *opinion,
+                            const struct opinion_change *change)
+{
+    if (core->rules < RULES_EVIDENCE)
+        past_note_symptom(core, opinion, change);
+    if (!opinion->is_known || opinion->state != change->state)
+        opinion->since_ms = core->at_ms;
+    opinion->is_known = true;
+    opinion->state = (uint8_t)change->state;
+    opinion->suspect = (change->attempts > 0 ? change->suspect : 0) & 3U;
+    opinion->attempts = change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
+    bool is_reported = change->is_reported && core->rules >= RULES_EVIDENCE;
+    opinion->cause = (uint8_t)(is_reported ? CAUSE_REPORTED : change->cause);
+    opinion->holder = holder_of(core, change);
+    if (core->rules >= RULES_HEALTH) {
+        opinion->is_urgent = change->is_urgent;
+        opinion->is_secondary = change->is_secondary;
+        partial_take_opinion(core, check, opinion, change);
+    }
+}
+
 static void apply_opinions(struct core *core, const struct fact *f, struct effects *effects)
 {
     if (!controllers_have_seat(f->opinions.controller, effects))
@@ -117,25 +138,9 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
             continue;
         struct check *check = core_check(core, (int32_t)change->check);
         struct opinion *opinion = core_change_opinion(core, check, f->opinions.controller);
-        if (core->rules < RULES_EVIDENCE)
-            past_note_symptom(core, opinion, change);
-        if (!opinion->is_known || opinion->state != change->state)
-            opinion->since_ms = core->at_ms;
         if (opinion->attempts > 0 || change->attempts > 0)
             verdict_touch(effects, change->check);
-        opinion->is_known = true;
-        opinion->state = (uint8_t)change->state;
-        opinion->suspect = (change->attempts > 0 ? change->suspect : 0) & 3U;
-        opinion->attempts =
-            change->attempts > ATTEMPTS_MAX ? ATTEMPTS_MAX : (uint8_t)change->attempts;
-        bool is_reported = change->is_reported && core->rules >= RULES_EVIDENCE;
-        opinion->cause = (uint8_t)(is_reported ? CAUSE_REPORTED : change->cause);
-        opinion->holder = holder_of(core, change);
-        if (core->rules >= RULES_HEALTH) {
-            opinion->is_urgent = change->is_urgent;
-            opinion->is_secondary = change->is_secondary;
-            partial_take_opinion(core, check, opinion, change);
-        }
+        replace_opinion(core, check, opinion, change);
         if (!change->is_renumbered && change->state <= STATE_WARNING && change->attempts == 0)
             probation_note_pass(check);
         verdict_on_opinion(core, (int32_t)change->check, effects);

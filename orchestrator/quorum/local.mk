@@ -72,5 +72,6 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/policy/file_survey.c orchestrator/quorum/policy/file_survey.h \
 	orchestrator/quorum/policy/undone_changes.c orchestrator/quorum/policy/undone_changes.h \
 	orchestrator/quorum/policy/login_tests.c orchestrator/quorum/policy/login_tests.h \
+	orchestrator/quorum/policy/new_features.c orchestrator/quorum/policy/new_features.h \
 	orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/policy/policy_proposals.h
 libquorum_a_CPPFLAGS = $(AM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'

@@ -182,7 +182,7 @@ static const struct {
     enum order_result result;
     int pauses_s[8];
 } paces[] = {{RESULT_FAILED, {2, 4, 8, 16, 32, 60, 60, 60}},
-             {RESULT_DONE, {30, 60, 60, 60, 60, 300, 60, 60}}};
+             {RESULT_DONE, {30, 45, 60, 60, 60, 300, 60, 60}}};
 
 TEST(test_rule_9_the_only_member_is_always_tried_again, .rows = COUNT_OF(paces))
 {
@@ -316,6 +316,17 @@ TEST(a_broken_standby_does_not_delay_the_active_member)
     bench_wait(&b, 2 * GRACE_MS);
     fails(ON_N1, CAUSE_WRONG);
     ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(the_service_moves_after_a_grace_that_outlasts_the_pause)
+{
+    begin();
+    use_default_limits();
+    service_settings(core_service(b.core, 0))->restart_grace_ms = 600000;
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 600000);
+    ck_assert(leaves("n1") && restarts(ON_N1) == 1);
 }
 
 TEST(a_second_crash_within_a_minute_moves_the_service, .rows = 2)

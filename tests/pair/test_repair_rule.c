@@ -117,6 +117,21 @@ TEST(each_obstacle_prevents_a_repair, .rows = COUNT_OF(rows))
     ck_assert_int_eq(repair_may_restart(&keeper, 0, row->age_ms, &own), row->restarts);
 }
 
+TEST(a_default_budget_only_slows_the_restarts, .rows = 4)
+{
+    struct service_settings *settings = service_settings(core_service(b.core, 0));
+    const struct keeper keeper = {b.core, b.core, 1, true, b.at_ms};
+    struct budget own = {.count = 0};
+    arrange_service(&rows[0]);
+    arrange_cluster(&rows[0]);
+    settings->restart_budget = DEFAULT_RESTARTS;
+    settings->restart_window_ms = DEFAULT_RESTART_WINDOW_MS;
+    settings->written_budgets = _i / 2 ? WRITTEN_RESTARTS : 0;
+    for (int i = 0; i < DEFAULT_RESTARTS; i++)
+        budget_spend(&own, b.at_ms - 60000 + _i % 2);
+    ck_assert_int_eq(repair_may_restart(&keeper, 0, 0, &own), _i == 0);
+}
+
 TEST(restarts_without_a_leader_enter_the_journal_and_the_budget)
 {
     Ephor__Repair repair = EPHOR__REPAIR__INIT;

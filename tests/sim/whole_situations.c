@@ -340,7 +340,7 @@ static const struct staging {
     {"bad_members", choose_plain, run_bad_members, {0}},
     {"overload", choose_two, run_overload, {.futile_moves = 1}},
     {"bad_vantage", choose_plain, run_bad_vantage, {0}},
-    {"backend", choose_plain, run_backend, {.futile_restarts = 3}},
+    {"backend", choose_plain, run_backend, {.futile_restarts = 6}},
     {"dependency", choose_dependency, run_dependency, {0}},
     {"all_hang", choose_hang, run_all_hang, {0}},
     {"black_hole", choose_address_check, run_black_hole, {.help_s = 20}},
@@ -358,7 +358,7 @@ static const struct {
     void (*of)(struct whole *whole, struct whole_node *holder);
     struct staging situation;
 } variants[] = {
-    {run_backend, {"stuck", choose_two, run_stuck, {.futile_restarts = 2, .help_s = 50}}},
+    {run_backend, {"stuck", choose_two, run_stuck, {.futile_restarts = 4, .help_s = 50}}},
     {run_dependency, {"own_failure", choose_dependency, run_own_failure, {0}}},
 };
 

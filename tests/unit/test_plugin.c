@@ -254,7 +254,7 @@ TEST(causes_from_what_plugins_print)
 }
 
 static const struct {
-    char *argv[2];
+    const char *argv[2];
     bool is_known;
 } programs[] = {{{"/usr/lib/nagios/plugins/check_tcp", "-p"}, true},
                 {{"/usr/bin/sudo", "/usr/lib/nagios/plugins/check_icmp"}, true},
@@ -263,7 +263,7 @@ static const struct {
 
 TEST(only_network_plugins_have_known_words, .rows = COUNT_OF(programs))
 {
-    char *argv[] = {programs[_i].argv[0], programs[_i].argv[1]};
+    char *argv[] = {strdupa(programs[_i].argv[0]), strdupa(programs[_i].argv[1])};
     ck_assert_int_eq(cause_knows_words(&(Ephor__Check){.n_argv = 2, .argv = argv}),
                      programs[_i].is_known);
 }

@@ -167,13 +167,14 @@ int32_t better_member_find_own_fault(const struct core *core, int32_t member)
                          !core_is_active(core, member))) ||
         fails_alike(core, core_node(core, m->node)->checks, share.proven))
         return NONE;
-    /* Members may have the same leak. The first standby shows that at no cost to clients. */
+    /* Members may have the same leak. The first standby shows that at no cost to clients. Errors
+     * that have followed the service from another member come with its load. */
     bool is_standby = !s->is_spread && s->active != member;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         bool comes_later = is_standby && (i == s->active || i > member);
         if (i != member && !comes_later && s->run == RUN_EVERYWHERE &&
             (fails_alike(core, core_member(core, i)->checks, share.proven) ||
-             (!fails_most && share_of(core, i).possible > 0)))
+             (!fails_most && (share_of(core, i).possible > 0 || was_left(core, i)))))
             return NONE;
     }
     return share.check;

@@ -56,6 +56,25 @@ static bool fails_only_without_login(const struct core *core, const struct membe
     return true;
 }
 
+static const char *find_limit(const struct core *core, const struct rule_trace *trace,
+                              int32_t member, struct decision *d, char text[LINE_SIZE])
+{
+    const struct member *m = core_member(core, member);
+    uint32_t tries_max = service_settings(core_service(core, m->service))->restart_tries;
+    if (core->rules < RULES_EVIDENCE)
+        return past_restart_limit(core, trace, member,
+                                  core_member_more(core, m)->tries >= tries_max &&
+                                      has_elsewhere(core, member, d),
+                                  d, text);
+    bool is_replaceable = has_elsewhere(core, member, d);
+    if (is_replaceable && tries_max == 0)
+        return _("restart_tries is 0");
+    /* Another member that becomes fit later is a reason to move first. */
+    rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
+    return restart_pace_obstacle(core, trace, member,
+                                 is_replaceable && core_is_active(core, member), d, text);
+}
+
 const char *decide_restart_obstacle(const struct core *core, const struct rule_trace *trace,
                                     int32_t member, struct decision *d, char text[LINE_SIZE])
 {
@@ -103,18 +122,7 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     }
     if (fails_only_without_login(core, m))
         return _("it fails only for controllers that cannot log in to its node");
-    uint32_t tries = core_member_more(core, m)->tries;
-    bool is_replaceable =
-        (tries >= service_settings(s)->restart_tries || core->rules >= RULES_EVIDENCE) &&
-        has_elsewhere(core, member, d);
-    if (core->rules < RULES_EVIDENCE)
-        return past_restart_limit(core, trace, member, is_replaceable, d, text);
-    if (is_replaceable && service_settings(s)->restart_tries == 0)
-        return _("restart_tries is 0");
-    /* Another member that becomes fit later is a reason to move first. */
-    rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
-    return restart_pace_obstacle(core, trace, member,
-                                 is_replaceable && core_is_active(core, member), d, text);
+    return find_limit(core, trace, member, d, text);
 }
 
 bool decide_can_restart(const struct core *core, int32_t member)

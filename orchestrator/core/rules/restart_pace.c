@@ -23,21 +23,26 @@ static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
 {
     if (has_failed)
         return tries > DOUBLINGS_MAX ? OUTAGE_PAUSE_MS : (int64_t)FIRST_PAUSE_MS << (tries - 1);
-    return tries == 1 ? START_PAUSE_MS : tries == LONG_PAUSE_TRY ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
+    if (tries <= 2)
+        return START_PAUSE_MS + (tries - 1) * START_PAUSE_MS / 2;
+    return tries == LONG_PAUSE_TRY ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
 }
 
-/* The tries that come before a move have no pause. A short window asks for short pauses. */
-static int64_t end_of_pause_ms(const struct core *core, int32_t member, int64_t least_ms)
+/* The tries that come before a move have no pause. A short window asks for short pauses, but a move
+ * has to get its turn after the grace, however long that is. */
+static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can_move)
 {
     const struct member_instance *instance = ledger_instance_of(core, member);
     const struct service_settings *settings = settings_of(core, member);
     uint32_t tries = tries_of(core, member);
     if (tries == 0 || tries < settings->restart_tries || instance->restarted_ms == 0)
         return 0;
+    if (can_move)
+        return instance->restarted_ms + settings->restart_grace_ms + START_PAUSE_MS;
     int64_t pause_ms = choose_pause_ms(tries, instance->is_restart_failed);
-    if (settings_limit_restarts(settings)) /* Quick tries would spend it before the cause ends. */
-        least_ms = least_ms > START_PAUSE_MS ? least_ms : START_PAUSE_MS;
-    pause_ms = pause_ms > least_ms ? pause_ms : least_ms;
+    /* Quick tries would spend a hard budget before the cause ends. */
+    if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
+        pause_ms = START_PAUSE_MS;
     return instance->restarted_ms + (pause_ms < settings->restart_window_ms / 2
                                          ? pause_ms
                                          : settings->restart_window_ms / 2);
@@ -45,7 +50,7 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, int64_t 
 
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member)
 {
-    return end_of_pause_ms(core, member, 0);
+    return end_of_pause_ms(core, member, false);
 }
 
 static bool is_relapse(const struct core *core, int32_t member)
@@ -79,7 +84,7 @@ const char *restart_pace_obstacle(const struct core *core, const struct rule_tra
 {
     const struct service_settings *settings = settings_of(core, member);
     int64_t budget_ms = affordable_ms(core, member, can_move);
-    int64_t pause_ms = end_of_pause_ms(core, member, can_move ? OUTAGE_PAUSE_MS : 0);
+    int64_t pause_ms = end_of_pause_ms(core, member, can_move);
     char wait[32];
     if (budget_ms == NEVER_MS)
         return _("the policy allows no restarts");

@@ -3,8 +3,8 @@
  * member has worked:
  *
  *     the last command has failed          2 s, 4 s, 8 s, and so on up to a minute
- *     it has succeeded                     30 s, then a minute; the service may still be starting
- *     another member can take over         a minute, in which the service normally moves
+ *     it has succeeded                     30 s, 45 s, then a minute; it may still be starting
+ *     another member can take over         30 s after the grace, unless the service has moved
  *
  * Nothing tells a slow start from a useless one. So one pause lasts five minutes, lest a start
  * that needs more than a minute be interrupted for ever.

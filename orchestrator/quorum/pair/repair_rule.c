@@ -10,6 +10,7 @@
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/restart_pace.h"
 
 bool repair_is_stateless(const struct core *core, int32_t service)
 {
@@ -86,6 +87,9 @@ static bool has_budget(const struct keeper *k, const struct member *m, int64_t a
     if ((ledger_is_busy(m) && failed_ms < m->wake_ms) ||
         budget_used(own, failed_ms, settings->restart_grace_ms) > 0)
         return false;
+    if (!settings_limit_restarts(settings) && budget_used(logged, k->at_ms, OUTAGE_PAUSE_MS) == 0 &&
+        budget_used(own, k->at_ms, OUTAGE_PAUSE_MS) == 0)
+        return true;
     return budget_used(logged, k->at_ms, settings->restart_window_ms) +
                budget_used(own, k->at_ms, settings->restart_window_ms) <
            settings->restart_budget;

@@ -1,7 +1,6 @@
 #include "orchestrator/quorum/policy/policy_proposals.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_diff.h"
@@ -15,6 +14,7 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
+#include "orchestrator/quorum/policy/new_features.h"
 #include "orchestrator/quorum/policy/undone_changes.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -93,54 +93,6 @@ static void add_proposal(struct quorum *q, const Ephor__PolicyAdopted *adopted,
     proposals_add(q, PROPOSAL_FORWARDED, FACT_OF(POLICY, policy, &proposed), NULL, 0, then);
 }
 
-/* An earlier version would take a share for a number. */
-static bool has_share(const ProtobufCBinaryData *bytes)
-{
-    struct packed_policy policy;
-    struct errbuf e;
-    bool has_one = false;
-    if (packed_policy_open(&policy, bytes, &e) != ERR_OK)
-        return false;
-    struct policy_walk walk = policy_walk(&policy);
-    for (const Ephor__Service *s; (s = policy_next_service(&walk)) != NULL;)
-        has_one |= s->active_min > SHARE_BASE;
-    policy_walk_close(&walk);
-    packed_policy_close(&policy);
-    return has_one;
-}
-
-static const char *find_new_vip_feature(const Ephor__Vip *vip)
-{
-    enum { LABELLED_MAX = 14 };
-    /* ONE-HOLDER: an earlier leader finds IPv4 addresses by a label, for which such a name has no
-     * room. */
-    if (strlen(vip->interface) > LABELLED_MAX && strchr(vip->address, ':') == NULL)
-        return "an IPv4 address on an interface of 15 characters";
-    if (lease_is_marker(vip->interface))
-        return "interface = \"none\"";
-    return vip->ports != NULL ? "the ports of a VIP" : NULL;
-}
-
-/* Returns what a controller from before RULES_SOURCE would ignore or misread, or NULL. */
-static const char *find_new_feature(const ProtobufCBinaryData *bytes)
-{
-    if (bytes->len > POLICY_PLAIN_MAX)
-        return "a policy of this size";
-    if (has_share(bytes))
-        return "a share in active_min";
-    struct policy_counts counts;
-    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    const Ephor__PublicPage *page = policy == NULL ? NULL : policy->public_page;
-    const char *feature = NULL;
-    for (size_t i = 0; policy != NULL && feature == NULL && i < policy->n_vips; i++)
-        feature = find_new_vip_feature(policy->vips[i]);
-    for (size_t i = 0; page != NULL && feature == NULL && i < page->n_services; i++)
-        if (page->services[i]->group[0] != '\0')
-            feature = "groups on the public page";
-    ephor__policy__free_unpacked(policy, NULL);
-    return feature;
-}
-
 static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, bool is_trial,
                   Ephor__PolicyPatch **patch, char refusal[LINE_SIZE])
 {
@@ -150,7 +102,7 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
         return true; /* The supervisor has validated it, and there is no state that it could harm.
                       */
     const char *feature =
-        core != NULL && core->rules < RULES_SOURCE ? find_new_feature(&adopted->policy) : NULL;
+        core != NULL && core->rules < RULES_SOURCE ? new_features_find(&adopted->policy) : NULL;
     if (feature != NULL) {
         text_format(refusal, LINE_SIZE, "%s can be applied once all controllers have this version",
                     feature);
