@@ -312,7 +312,8 @@ static void apply_entry(struct replay *r, uint64_t index, uint64_t term, Ephor__
     translate(r, message);
     Ephor__Fact entry = *message;
     bool has_steps = entry.body_case == EPHOR__FACT__BODY_STEPS;
-    r->other.plans_itself = has_steps || !awaits_steps(r);
+    /* This look also tells when the leader will plan next, so it is never skipped. */
+    r->other.plans_itself = !awaits_steps(r) || has_steps;
     if (has_steps || (r->policy != NULL && entry.body_case == EPHOR__FACT__BODY_POLICY)) {
         entry.body_case = EPHOR__FACT__BODY_TICK;
         entry.tick = &tick;
