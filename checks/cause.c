@@ -19,7 +19,7 @@ static Ephor__Cause cause_of_reason(const char *reason)
         {"hung", EPHOR__CAUSE__CAUSE_HUNG},       {"unreachable", EPHOR__CAUSE__CAUSE_UNREACHABLE},
         {"closed", EPHOR__CAUSE__CAUSE_BROKEN},   {"slow", EPHOR__CAUSE__CAUSE_SLOW},
         {"resolve", EPHOR__CAUSE__CAUSE_NAME},    {"certificate", EPHOR__CAUSE__CAUSE_CERTIFICATE},
-        {"nobody", EPHOR__CAUSE__CAUSE_SILENT},   {"stale", EPHOR__CAUSE__CAUSE_SILENT},
+        {"nobody", EPHOR__CAUSE__CAUSE_SILENT},   {"stale", EPHOR__CAUSE__CAUSE_REPORTED},
         {"agent", EPHOR__CAUSE__CAUSE_WRONG},     {"role", EPHOR__CAUSE__CAUSE_WRONG},
         {"loss", EPHOR__CAUSE__CAUSE_LOSS},       {"refusal", EPHOR__CAUSE__CAUSE_WRONG},
         {"protocol", EPHOR__CAUSE__CAUSE_WRONG},
@@ -54,6 +54,7 @@ static Ephor__Cause cause_of_line(const char *line)
         Ephor__Cause cause;
     } causes[] = {
         {"refused", EPHOR__CAUSE__CAUSE_REFUSED},
+        {"' (111)", EPHOR__CAUSE__CAUSE_REFUSED}, /* check_mysql gives the number of the error. */
         {"no route to host", EPHOR__CAUSE__CAUSE_UNREACHABLE},
         {"unreachable", EPHOR__CAUSE__CAUSE_UNREACHABLE},
         {"invalid hostname", EPHOR__CAUSE__CAUSE_NAME},
@@ -84,12 +85,33 @@ static Ephor__Cause cause_of_line(const char *line)
     return EPHOR__CAUSE__CAUSE_NONE;
 }
 
-/* check_nrpe passes on the words of any plugin, and marks its own. From version 3 on, the plugins
- * have only a summary in their first line. */
+/* The message of a network plugin also comes through check_nrpe, a script or a passive result. */
+static bool is_signed(const char *output)
+{
+    static const char *const patterns[] = {"CHECK_NRPE*",
+                                           "PING CRITICAL - *",
+                                           "PING WARNING - *",
+                                           "HTTP CRITICAL*",
+                                           "HTTP WARNING*",
+                                           "TCP CRITICAL - *",
+                                           "TCP WARNING - *",
+                                           "CRITICAL - Socket timeout*",
+                                           "CRITICAL - Host Unreachable*",
+                                           "CRITICAL - *: rta nan, lost 100%*",
+                                           "connect to address * and port *",
+                                           "* - Certificate '*' expire*",
+                                           "*the certificate expires in *"};
+    for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++)
+        if (fnmatch(patterns[i], output, 0) == 0)
+            return true;
+    return false;
+}
+
+/* From version 3 on, the plugins have only a summary in their first line. */
 static Ephor__Cause cause_of_words(const struct observation *o)
 {
     char line[RESULTS_OUTPUT_SIZE];
-    if (!o->has_known_words && !text_starts_with(o->output, "CHECK_NRPE"))
+    if (!o->has_known_words && !is_signed(o->output))
         return EPHOR__CAUSE__CAUSE_REPORTED;
     for (const char *at = o->output; *at != '\0'; at += strspn(at, "\n")) {
         size_t size = strcspn(at, "\n");
@@ -101,30 +123,6 @@ static Ephor__Cause cause_of_words(const struct observation *o)
     return EPHOR__CAUSE__CAUSE_REPORTED;
 }
 
-static bool is_among(const char *path, const char *const *names)
-{
-    const char *slash = strrchr(path, '/');
-    while (*names != NULL && strcmp(*names, slash == NULL ? path : slash + 1) != 0)
-        names++;
-    return *names != NULL;
-}
-
-bool cause_knows_words(const Ephor__Check *check)
-{
-    static const char *const wrappers[] = {"sudo", "env", "nice", "timeout", NULL};
-    static const char *const plugins[] = {
-        "check_clamd",  "check_curl",     "check_dig",      "check_dns",   "check_fping",
-        "check_ftp",    "check_host",     "check_http",     "check_icmp",  "check_imap",
-        "check_jabber", "check_ldap",     "check_ldaps",    "check_mysql", "check_nntp",
-        "check_nntps",  "check_ntp_peer", "check_ntp_time", "check_pgsql", "check_ping",
-        "check_pop",    "check_simap",    "check_smtp",     "check_spop",  "check_ssh",
-        "check_ssmtp",  "check_tcp",      "check_udp",      NULL};
-    for (size_t i = 0; i < check->n_argv && (i == 0 || is_among(check->argv[0], wrappers)); i++)
-        if (is_among(check->argv[i], plugins))
-            return true;
-    return false;
-}
-
 Ephor__Cause cause_of(const struct observation *o)
 {
     if (o->state == EPHOR__STATE__STATE_OK || strcmp(o->reason, "elsewhere") == 0)
@@ -132,6 +130,8 @@ Ephor__Cause cause_of(const struct observation *o)
     if (strcmp(o->reason, "unasked") == 0)
         return (Ephor__Cause)o->session_cause;
     Ephor__Cause cause = cause_of_reason(o->reason);
+    if (cause == EPHOR__CAUSE__CAUSE_SILENT && o->may_be_local)
+        return EPHOR__CAUSE__CAUSE_REPORTED;
     if (cause != EPHOR__CAUSE__CAUSE_NONE)
         return cause;
     if (o->state == EPHOR__STATE__STATE_UNKNOWN && o->reason[0] != '\0')

@@ -8,7 +8,4 @@
 Ephor__Cause cause_of(const struct observation *observation);
 enum resource cause_find_resource(const Ephor__Check *check, const struct observation *o);
 
-/* Is this one of the plugins whose words name a cause? */
-bool cause_knows_words(const Ephor__Check *check);
-
 #endif

@@ -1,7 +1,7 @@
 /* Starts a check by the operations of its kind. */
-#include "checks/cause.h"
 #include "checks/check_ops.h"
 #include "checks/plugin_names.h"
+#include "orchestrator/base/network_plugins.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdarg.h>
@@ -55,7 +55,9 @@ struct check_run *check_start(struct check_context *context, const Ephor__Check 
                          "this version does not support checks of kind %d", (int)check->kind);
         err = check_finish_later(run);
     } else if (check->kind == EPHOR__CHECK_KIND__PLUGIN) {
-        run->observation.has_known_words = cause_knows_words(check);
+        bool is_known = network_plugin_find(check->argv, check->n_argv) != NETWORK_PLUGIN_NONE;
+        run->observation.has_known_words = is_known;
+        run->observation.may_be_local = !is_known && check->scope == EPHOR__SCOPE__NODE;
         err = plugin_names_start(run, check);
     } else {
         err = run->ops->start(run, check);

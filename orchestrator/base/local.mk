@@ -19,6 +19,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/lease_name.c orchestrator/base/lease_name.h \
 	orchestrator/base/log.c orchestrator/base/log.h \
 	orchestrator/base/mask.c orchestrator/base/mask.h orchestrator/base/mask_files.c \
+	orchestrator/base/network_plugins.c orchestrator/base/network_plugins.h \
 	orchestrator/base/ocf.c orchestrator/base/ocf.h \
 	orchestrator/base/secret_file.c orchestrator/base/secret_file.h \
 	orchestrator/base/selector.c orchestrator/base/selector.h \

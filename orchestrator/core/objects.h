@@ -49,7 +49,7 @@ struct census {        /* The opinions of all observers about one check, counted
 };
 
 struct answers { /* The results of one check, as bits of seats. Scratch of survey.c. */
-    uint16_t known, lost, name, local;
+    uint16_t known, lost, name, local, reported;
 };
 
 struct dissent {         /* How one controller differs from the others. Scratch of survey.c. */
@@ -86,6 +86,7 @@ struct check {
         bool is_ping : 1;
         bool is_request : 1;     /* It speaks to a server over the network, as a client does. */
         bool has_thresholds : 1; /* That request may also fail because of a figure. */
+        bool is_opaque : 1;      /* Its result need not come from its target. */
         bool is_connection : 1;  /* That request ends when the port has accepted it. */
         bool is_of_host : 1;     /* It passes whether or not a service runs. */
         bool covers_host : 1;    /* Its type is "host". No rule reads this. */

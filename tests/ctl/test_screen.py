@@ -40,6 +40,8 @@ class Terminal:
 
     def __exit__(self, *_: object) -> None:
         self.process.terminate()
+        while self.read():  # It cannot end while it writes to a terminal that is full.
+            pass
         self.process.wait()
         os.close(self.fd)
 
@@ -213,7 +215,7 @@ def test_apply_warns_about_a_disk_check_that_can_fail_over(shop: Shop) -> None:
     with open(f"{shop.work}/ephor.conf", encoding="utf-8") as file:
         text = file.read()
     line = text[:text.index("  disk : {")].count("\n") + 1
-    warning = f"{shop.work}/ephor.conf:{line}: warning: checks.disk: a full disk would mark node 'n1' as down"
+    warning = f"{shop.work}/ephor.conf:{line}: warning: checks.disk: a full disk would move the services away from node 'n1'"
     for setting in ("", "failover = true;"):
         shop.write("ephor.conf", re.sub(r"  disk : \{.*", f'  disk : {{ scope = "node"; interval = "1h"; {setting} '
                                         f'command = [ "{shop.work}/check_disk" ]; }};', text))

@@ -1,5 +1,6 @@
 /* Rules 9 and 39 to 41: repeated restarts, stale failures, members that fail alike, and failed
  * dependencies. */
+#include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/simulation/forecast.h"
@@ -327,6 +328,20 @@ TEST(the_service_moves_after_a_grace_that_outlasts_the_pause)
     bench_done(&b, ORDER_RESTART, "n1");
     bench_wait(&b, 600000);
     ck_assert(leaves("n1") && restarts(ON_N1) == 1);
+}
+
+TEST(no_restart_waits_for_a_move_that_is_held_down)
+{
+    begin();
+    use_default_limits();
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    passes(ON_N1);
+    struct service_more *more = core_change_service(b.core, core_service(b.core, 0));
+    for (int i = 0; i < 2; i++)
+        budget_spend(&more->moves, more->moved_ms = b.at_ms);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(restarts(ON_N1), 2);
 }
 
 TEST(a_second_crash_within_a_minute_moves_the_service, .rows = 2)

@@ -76,6 +76,26 @@ TEST(a_check_that_fails_on_all_nodes_blocks_no_repair)
     ck_assert(leaves("n1"));
 }
 
+TEST(a_standby_whose_node_fails_a_check_is_better_than_none)
+{
+    begin_with(add_backups);
+    fails(SECOND, CAUSE_WRONG);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    hand_over("n1", "n2");
+    ck_assert_uint_eq(restarts(ON_N2), 0);
+}
+
+TEST(a_plugin_of_a_node_is_no_sign_of_life)
+{
+    begin_with(add_backups);
+    core_check(b.core, FIRST)->is_opaque = true;
+    core_mark_all_stale(b.core);
+    bench_reach(&b, "n1", false);
+    fails(ON_N1, CAUSE_SILENT);
+    ck_assert_int_eq(health_of_node(b.core, N1).serving, SERVING_NO);
+}
+
 TEST(the_service_moves_to_the_first_node_whose_check_passes_again)
 {
     begin_with(add_backups);

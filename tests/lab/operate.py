@@ -131,9 +131,10 @@ def what_is_foretold_is_what_happens(lab):
     lab.client_reaches("n2")
     lab.in_journal("service web: is active on n2", after=before)
     real = steps(line for line in lab.journal() if line["index"] > before)
-    soon = steps(line for line in foretold["lines"] if line["after_ms"] < 60000)
-    claim(soon == real, f"foretold: {soon}, real: {real}")
-    claim(set(steps(foretold["lines"])[len(soon):]) == {real[0]}, "later only the standby's restart is tried again")
+    all_steps = steps(foretold["lines"])
+    claim(all_steps[:len(real)] == real, f"foretold: {all_steps}, real: {real}")
+    claim({(name, rule) for _, name, _, rule in all_steps[len(real):]} == {("web on n1", "(rule 9")},
+          "later only the standby's restart is tried again")
     listed = re.search(r"(\d+)  .*web: is critical.*; is active on n2, [\d.]+ s", lab.ctl("report").stdout)
     claim(listed, lab.ctl("report").stdout)
     text = lab.ctl("report", listed.group(1)).stdout

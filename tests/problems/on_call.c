@@ -1,5 +1,6 @@
 #include "tests/problems/on_call.h"
 
+#include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/link_problems.h"
 #include "orchestrator/status/notify/notifier.h"
@@ -108,6 +109,7 @@ void on_call_begin(void)
     on_call_policy();
     play_open_well(&play);
     played_core()->rules = core_rules_max;
+    survey_refresh(played_core());
     text_copy(play.feed.controller_name, sizeof(play.feed.controller_name), "c1");
     text_copy(play.feed.page_url, sizeof(play.feed.page_url), "https://status.example.org/");
     idle_loop = loop_new();

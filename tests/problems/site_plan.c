@@ -18,6 +18,8 @@ static uint32_t below(struct site *site, size_t count)
 static void add_check(struct site *site, enum site_probe probe, int32_t node, int32_t member)
 {
     static const char *const names[] = {"ping", "disk", "http", "cert"};
+    static char ping[] = "check_ping", other[] = "check_other";
+    static char *programs[] = {ping, other, other, other};
     static const int64_t intervals_s[][2] = {{5, 30}, {30, 300}, {5, 20}, {60, 3600}};
     size_t i = site->policy.n_checks++;
     struct site_check *to = &site->probes[i];
@@ -30,6 +32,8 @@ static void add_check(struct site *site, enum site_probe probe, int32_t node, in
     ephor__check__init(check);
     check->id = to->id;
     check->name = TEXT(names[probe]);
+    check->argv = &programs[probe];
+    check->n_argv = 1;
     check->scope = member == NONE ? EPHOR__SCOPE__NODE : EPHOR__SCOPE__MEMBER;
     check->target = (uint32_t)(member == NONE ? node : member);
     check->interval_ms = (uint32_t)to->interval_s * SECOND;

@@ -39,23 +39,10 @@ static const struct problem *critical_row(const struct view *view, const char *o
     return NULL;
 }
 
-/* With `failover`, the policy says that a member on a full disk does not work. Without SSH that
- * is not known. */
-static bool is_declared_down(const struct site *site, const struct core *core, int32_t service)
-{
-    int32_t active = core_service(core, service)->active;
-    for (size_t i = 0; active != NONE && i < site->policy.n_checks; i++)
-        if (site->probes[i].probe == PROBE_DISK && site->check[i].failover &&
-            site->probes[i].node == core_member(core, active)->node)
-            return site_has_fault(site, FAULT_DISK, site->probes[i].node) &&
-                   site->hosts[site->probes[i].node].ssh_works;
-    return false;
-}
-
 static void check_service(struct site *site, const struct view *view, int32_t i)
 {
     const struct problem *row = critical_row(view, site->service[i].name);
-    bool is_usable = site_is_usable(site, i) && !is_declared_down(site, view->core, i);
+    bool is_usable = site_is_usable(site, i);
     if (row != NULL && view_service_state(view, i) == STATE_CRITICAL &&
         (strstr(row->text, "in 5 days") != NULL || row->diagnosis.kind == DIAGNOSIS_CERTIFICATE))
         site_break(site, "NAMED", "%s: %s", row->object, row->text);

@@ -5,17 +5,7 @@
 ./whole --servers 5 --scenario promises --seed 9905291672 || exit 1
 # Two controllers report results from before a restart that has already helped.
 ./whole --servers 5 --scenario health --seed 45 || exit 1
-# A known fault of the rules, which whole_cuts.c describes: a new leader executes a restart that was
-# decided behind a cut. These runs have to pass once a new version of the rules corrects it.
-expect_fault() {
-    count=$1 finding=$2
-    shift 2
-    output=$(./whole --servers 5 --keep-going "$@")
-    [ "$(printf '%s\n' "$output" | grep -c "breaks NEVER-WORSE: $finding")" = "$count" ] && return
-    printf '%s\n' "$output" "expected $count times: NEVER-WORSE: $finding"
-    exit 1
-}
-expect_fault 8 "the new leader restarts a healthy member" --scenario late_restart --seeds 8
+./whole --servers 5 --scenario late_restart --seeds 8 || exit 1
 ./whole --servers 5 --scenario cuts --seconds 30 --seed 1798969291150 || exit 1
 ./whole --servers 5 --scenario health --seeds $((17 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 30 0

@@ -155,11 +155,9 @@ void whole_cuts_run(struct whole *whole)
 
 /* ---- the scenario "late_restart", for five controllers
  *
- * This is a known fault of the rules, so each seed breaks NEVER-WORSE. The leader is cut off from
- * the site of the service and gives up the two controllers there. Its own site then outvotes the
- * third one, and the restart of a healthy member is decided. Only a report that the node is
- * unreachable would abandon that restart. If the lead first passes to the third site, which reaches
- * the node, the new leader executes it without waiting for results of the checks. */
+ * The leader is cut off from the site of the service and gives up the two controllers there. Its
+ * own site must not outvote the third one, which sees the healthy member. When the lead passes to
+ * that site, the new leader would execute the restart or the move that has been decided. */
 
 enum { SLOW_LEASE_MS = 20000, GIVEN_UP_MS = 1500, STAGE_MS = 3000 };
 
@@ -205,6 +203,6 @@ void whole_late_restart_run(struct whole *whole)
         engine_transfer(whole_leader(whole)->engine, THIRD);
     watch(node, STAGE_MS);
     whole_sites_set_link(whole, EAST, WEST, false);
-    if (node->done[0].order != order)
-        sim_broken(whole->world, "NEVER-WORSE", "the new leader restarts a healthy member");
+    if (node->done[0].order != order || whole_server_of(whole, 0) != node)
+        sim_broken(whole->world, "NEVER-WORSE", "the new leader interrupts a healthy member");
 }

@@ -14,7 +14,7 @@
  * - sites: drills and random faults of two sites and a third one with a controller.
  * - providers: the API of the cloud fails before or during a planned move.
  * - cuts: each cut between those sites, with each leader and timing.
- * - late_restart: a known fault, in which a new leader executes a restart that a cut has caused.
+ * - late_restart: the lead passes on while a cut hides a healthy member from the leader.
  * - pair: one of two machines fails, takeovers, and other traps of two controllers.
  * - fenced_pair: the takeovers of a pair whose tie-breaker is a power-off.
  * - sole_disk: the disk of a sole voter fails again just after its election.

@@ -255,7 +255,7 @@ struct made { /* one check of a policy: a plugin that looks for a file of its na
 /* exit 0 while the file named after the check exists, 1 while there is NAME-half, 2 otherwise */
 static char file_test[] = "[ -e \"$0/$1\" ] && { echo \"$1 is there | n=1\"; exit 0; }; "
                           "[ -e \"$0/$1-half\" ] && { echo \"half of $1 is there\"; exit 1; }; "
-                          "echo \"$1 is gone$(cat \"$0/$1-why\" 2>&-)\"; exit 2";
+                          "cat \"$0/$1-why\" 2>&- || echo \"$1 is gone\"; exit 2";
 
 static void fill_check(Ephor__Check *check, char **argv, const struct made *made)
 {

@@ -79,11 +79,11 @@ TEST(another_cause_is_told_although_the_opinion_stays)
     ck_assert_int_eq(t.seen[0].cause, EPHOR__CAUSE__CAUSE_WRONG);
     snprintf(path, sizeof(path), "%s/a-why", dir);
     FILE *f = fopen(path, "we");
-    fputs(": connection refused", f);
+    fputs("TCP CRITICAL - Connection refused", f);
     fclose(f);
     ck_assert(wait_until(t.loop, has_cause, &wanted, 8000));
     ck_assert_int_eq(t.seen[0].state, EPHOR__STATE__STATE_CRITICAL);
-    ck_assert_str_eq(t.seen[0].text, "a is gone: connection refused");
+    ck_assert_str_eq(t.seen[0].text, "TCP CRITICAL - Connection refused");
     ck_assert_int_eq(t.seen[0].count, 2); /* once for each */
 }
 
@@ -101,7 +101,8 @@ TEST(what_is_sent_again_has_the_cause_that_was_told)
     snprintf(path, sizeof(path), "%s/alternate", dir);
     FILE *f = fopen(path, "we");
     fputs("#!/bin/sh\n"
-          "if rm \"$0.odd\" 2>&-; then echo gone; else : >\"$0.odd\"; echo connection refused; fi\n"
+          "if rm \"$0.odd\" 2>&-; then echo gone; else : >\"$0.odd\"; "
+          "echo TCP CRITICAL - Connection refused; fi\n"
           "exit 2\n",
           f);
     fchmod(fileno(f), 0755);

@@ -452,7 +452,7 @@ TEST(test_a_read_only_primary_is_critical_and_promoted_again, .rows = 2)
     bench_wait(&b, GRACE_MS);
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
     bench_ask(&b, VERB_RESUME, "", "");
-    ck_assert(bench_told(&b, EVENT_DECISION, "promote it again: to n1: the primary is read-only"));
+    ck_assert(bench_told(&b, EVENT_DECISION, "promote it again, on n1: the primary is read-only"));
     bench_done(&b, ORDER_DEMOTE, "n1");
     confirm("standby synchronous=0 120", "standby 120", "standby 120");
     bench_done(&b, ORDER_PROMOTE, "n1");
@@ -470,7 +470,7 @@ TEST(test_writes_that_were_given_up_do_not_replace_a_read_only_primary)
     bench_wait(&b, 60000);
     report("standby a:101", "standby a:100 b:105", "standby a:100");
     bench_wait(&b, GRACE_MS);
-    ck_assert(bench_told(&b, EVENT_DECISION, "promote it again: to n2"));
+    ck_assert(bench_told(&b, EVENT_DECISION, "promote it again, on n2"));
 }
 
 /* The newer standby is seen before the demotion, or only after it. */

@@ -1,6 +1,7 @@
 /* Plugins: good ones, Debian's, and every way to misbehave. */
 #include "checks/cause.h"
 #include "checks/perfdata.h"
+#include "orchestrator/base/network_plugins.h"
 #include "orchestrator/base/text.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/observe_fixture.h"
@@ -248,8 +249,9 @@ TEST(causes_from_what_plugins_print)
         text_copy(o.output, sizeof(o.output), cases[i].output);
         ck_assert_msg(cause_of(&o) == cases[i].cause, "'%s' is cause %d", o.output, cause_of(&o));
         o.has_known_words = false;
-        ck_assert(o.reason[0] != '\0' || o.state == EPHOR__STATE__STATE_OK ||
-                  cause_of(&o) == EPHOR__CAUSE__CAUSE_REPORTED);
+        bool could_be_any = text_starts_with(o.output, "Name or") || o.output[0] == '[';
+        ck_assert_int_eq(cause_of(&o),
+                         could_be_any ? EPHOR__CAUSE__CAUSE_REPORTED : cases[i].cause);
     }
 }
 
@@ -264,8 +266,7 @@ static const struct {
 TEST(only_network_plugins_have_known_words, .rows = COUNT_OF(programs))
 {
     char *argv[] = {strdupa(programs[_i].argv[0]), strdupa(programs[_i].argv[1])};
-    ck_assert_int_eq(cause_knows_words(&(Ephor__Check){.n_argv = 2, .argv = argv}),
-                     programs[_i].is_known);
+    ck_assert_int_eq(network_plugin_find(argv, 2) != NETWORK_PLUGIN_NONE, programs[_i].is_known);
 }
 
 TEST(debian_plugins_run_unchanged,

@@ -1,5 +1,6 @@
 #include "orchestrator/core/ledger/move_state.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/replication/replication.h"
@@ -47,16 +48,18 @@ void move_report_decision(const struct core *core, const struct service *s, cons
     const char *would = s->is_observed ? "would " : "";
     int32_t service = (int32_t)(s - core_service(core, 0)), target = s->target;
     enum rule cause = (enum rule)s->cause;
+    bool names_node = text_starts_with(why, "to ");
     if (target == s->from)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
-                    "%s%s: %s (rule %d, %s)", would,
+                    "%s%s%s%s (rule %d, %s)", would,
                     replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
                         ? "promote it again"
                     : cause == RULE_ORDERED    ? "stop it for a while"
                     : cause == RULE_REDEFINED  ? "restart it"
                     : cause == RULE_ROLE_LEASE ? "activate it again"
                                                : "start it again, because no other member is fit",
-                    why, cause, rule_name(cause));
+                    names_node ? ", on " : ": ", names_node ? why + strlen("to ") : why, cause,
+                    rule_name(cause));
     else if (target == NONE)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
                     "%sstop it on %s: %s (rule %d, %s)", would, core_node_of(core, s->from)->name,

@@ -45,7 +45,14 @@ static void explain_no_candidate(const struct wish *w)
 {
     const struct service *s = core_service(w->core, w->service);
     char text[LINE_SIZE];
-    if (fit_explain_none(w->core, s, s->active, text)[0] == '\0')
+    struct decision restart = {.rule = RULE_NONE};
+    if (s->active != NONE && s->can_restart)
+        decide_member(w->core, s->active, NULL, &restart);
+    if (fit_explain_none(w->core, s, s->active, text)[0] == '\0' &&
+        restart.rule == RULE_RESTART_FIRST && !restart.acts)
+        rule_decide(w->d, w->trace, RULE_NO_CANDIDATE,
+                    "no other member is fit, and it is not restarted: %s", restart.text);
+    else if (text[0] == '\0')
         rule_decide(w->d, w->trace, RULE_NO_CANDIDATE, "no other member is fit");
     else
         rule_decide(w->d, w->trace, RULE_NO_CANDIDATE, "no other member is fit, because %s", text);

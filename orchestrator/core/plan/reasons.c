@@ -21,6 +21,7 @@
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/way_back.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -325,7 +326,13 @@ static bool stays(struct look *l)
     if (address_check_holds(l->core, l->s, l->trace, l->d) ||
         probation_holds(l->core, l->s, l->trace, l->d))
         return true;
-    if (better != NONE)
+    struct health health = health_of_member(l->core, l->s->active);
+    if (health.serving == SERVING_NO && health.check != NONE &&
+        !core_check(l->core, health.check)->failover)
+        rule_decide(l->d, l->trace, RULE_HEALTHY, "check %s fails on %s, but has failover = false",
+                    core_check_name(l->core, core_check(l->core, health.check)),
+                    look_node(l)->name);
+    else if (better != NONE)
         rule_decide(l->d, l->trace, RULE_FAILBACK_MANUAL,
                     "%s has the higher priority and is fit; failback is manual",
                     core_node_of(l->core, better)->name);

@@ -9,6 +9,7 @@
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -70,9 +71,13 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
     if (is_replaceable && tries_max == 0)
         return _("restart_tries is 0");
     /* Another member that becomes fit later is a reason to move first. */
-    rule_wake(d, fit_again_ms(core, dependency_head(core, m->service)));
-    return restart_pace_obstacle(core, trace, member,
-                                 is_replaceable && core_is_active(core, member), d, text);
+    int32_t head = dependency_head(core, m->service);
+    rule_wake(d, fit_again_ms(core, head));
+    struct decision limits = {.wake_ms = NEVER_MS};
+    bool can_move = is_replaceable && core_is_active(core, member) &&
+                    !move_limits_slow_down(core, core_service(core, head), NULL, &limits);
+    rule_wake(d, limits.wake_ms);
+    return restart_pace_obstacle(core, trace, member, can_move, d, text);
 }
 
 const char *decide_restart_obstacle(const struct core *core, const struct rule_trace *trace,

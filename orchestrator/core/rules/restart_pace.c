@@ -43,9 +43,8 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
     /* Quick tries would spend a hard budget before the cause ends. */
     if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
         pause_ms = START_PAUSE_MS;
-    return instance->restarted_ms + (pause_ms < settings->restart_window_ms / 2
-                                         ? pause_ms
-                                         : settings->restart_window_ms / 2);
+    int64_t most_ms = (int64_t)tries * settings->restart_window_ms / 2;
+    return instance->restarted_ms + (pause_ms < most_ms ? pause_ms : most_ms);
 }
 
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member)

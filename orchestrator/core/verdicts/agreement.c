@@ -9,6 +9,7 @@ struct count { /* of the opinions about a check */
     uint32_t able;       /* to see it, whether they have looked yet or not */
     uint32_t silent;     /* those of them who have not */
     uint32_t watchers;   /* that look at it, whether able to see or not */
+    uint32_t absent;     /* controllers that would, but do not reach the leader */
     uint32_t urgent;     /* votes for WARNING with a critical finding */
     bool is_known;       /* somebody has an opinion */
     bool has_doubt;      /* somebody's newest answers contradict its opinion */
@@ -57,7 +58,9 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
             continue;
         if (!o->is_known && presumes_ok)
             o = &presumed;
-        count.watchers += core->controllers[seat - 1].presence != PRESENCE_ABSENT;
+        bool is_absent = core->controllers[seat - 1].presence == PRESENCE_ABSENT;
+        count.watchers += !is_absent;
+        count.absent += is_absent && core->rules >= RULES_EVIDENCE;
         if (!core_sees(core, seat))
             continue;
         bool doubts = o->is_known && o->attempts > 0;
@@ -84,10 +87,13 @@ static struct count count_opinions(const struct core *core, int32_t i, bool with
 }
 
 /* How many have to say that it is down. One vantage point alone decides nothing where there are
- * more, unless the policy says so. */
+ * more, unless the policy says so. While one of them sees it work, the absent ones may do so too,
+ * on the other side of a cut. */
 static uint32_t needed_for_critical(const struct check *check, const struct count *count)
 {
-    uint32_t needed = check->agree == AGREE_ALL ? count->able : count->able / 2 + 1;
+    bool is_seen = count->votes[STATE_OK] + count->votes[STATE_WARNING] > 0;
+    uint32_t voters = count->able + (is_seen ? count->absent : 0);
+    uint32_t needed = check->agree == AGREE_ALL ? count->able : voters / 2 + 1;
     if (check->agree == AGREE_ANY)
         return 1;
     if (check->agree == AGREE_NUMBER)

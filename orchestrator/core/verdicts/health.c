@@ -1,5 +1,6 @@
 #include "orchestrator/core/verdicts/health.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
@@ -112,14 +113,14 @@ int32_t health_find_lost_check(const struct core *core, int32_t node)
     for (int32_t i = core_node(core, node)->checks; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
         bool is_lost = check_vote(check) == STATE_CRITICAL && check->answers.lost != 0;
-        if (is_lost && check->is_ping && !answers_requests(core, node))
-            return i;
-        if (is_lost && !check->is_ping && lost == NONE)
+        if (is_lost && check->is_ping)
+            return answers_requests(core, node) ? NONE : i;
+        if (is_lost && lost == NONE)
             lost = i;
         answers_ping |=
             check->is_ping && check->answers.lost == 0 && health_serves(health_of_check(core, i));
     }
-    return answers_ping ? NONE : lost;
+    return answers_ping || (lost != NONE && answers_requests(core, node)) ? NONE : lost;
 }
 
 bool health_awaits_results(const struct core *core, int32_t node)
@@ -203,9 +204,15 @@ enum state health_uptime_state(const struct core *core, int32_t node)
                : health_state(health, (enum state)n->verdict);
 }
 
-static bool is_usable(const struct node *node)
+/* A standby without data proves by its own checks whether it could serve. */
+static bool is_usable(const struct core *core, int32_t member)
 {
-    return node->verdict != STATE_CRITICAL && !node->is_silent;
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    return node->verdict != STATE_CRITICAL && !node->is_silent &&
+           (s->run != RUN_EVERYWHERE || s->can_promote ||
+            tally_checks(core, m->checks).state != STATE_CRITICAL);
 }
 
 bool health_node_condemns(const struct core *core, int32_t member)
@@ -214,14 +221,14 @@ bool health_node_condemns(const struct core *core, int32_t member)
     const struct node *node = core_node_of(core, member);
     if (node->verdict != STATE_CRITICAL || core->rules < RULES_EVIDENCE || node->is_silent)
         return node->verdict == STATE_CRITICAL;
-    return core_member(core, member)->checks == NONE || health_count_usable_nodes(core, s, 1) > 0;
+    return core_member(core, member)->checks == NONE || health_count_places(core, s, 1) > 0;
 }
 
-uint32_t health_count_usable_nodes(const struct core *core, const struct service *s, uint32_t most)
+uint32_t health_count_places(const struct core *core, const struct service *s, uint32_t most)
 {
     uint32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && count < most; i++)
-        count += is_usable(core_node_of(core, i));
+        count += is_usable(core, i);
     return count;
 }
 
@@ -235,6 +242,14 @@ static bool has_passing_check(const struct core *core, const struct member *m)
     return false;
 }
 
+/* A service leaves a node that has stopped answering before its own checks have run again. */
+static bool may_be_dead(const struct core *core, const struct member *m)
+{
+    return core_node(core, m->node)->is_silent ||
+           (ledger_is_moving(core_service(core, m->service)) &&
+            health_find_lost_check(core, m->node) != NONE);
+}
+
 /* A passing check outweighs the silence of the node, because a firewall may drop only pings. */
 struct health health_of_member(const struct core *core, int32_t member)
 {
@@ -243,7 +258,7 @@ struct health health_of_member(const struct core *core, int32_t member)
     bool is_node_down = (node->verdict == STATE_CRITICAL && m->verdict == STATE_CRITICAL) ||
                         (node->is_silent && !has_passing_check(core, m));
     enum state own = is_node_down ? tally_checks(core, m->checks).state : STATE_CRITICAL;
-    if (own <= STATE_WARNING && core->rules >= RULES_EVIDENCE && !node->is_silent &&
+    if (own <= STATE_WARNING && core->rules >= RULES_EVIDENCE && !may_be_dead(core, m) &&
         has_passing_check(core, m))
         return judge_checks(core, own, m->checks);
     if (own != STATE_CRITICAL)

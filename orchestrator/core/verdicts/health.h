@@ -55,11 +55,11 @@ bool health_awaits_results(const struct core *core, int32_t node);
 /* The uptime of a host is also that of the site or server which its own checks ask. */
 enum state health_uptime_state(const struct core *core, int32_t node);
 
-/* Do the checks of its node make this member count as failed? Those that fail on the nodes of all
- * members give no place to go to, and must not keep it from being repaired. */
+/* Do the checks of its node make this member count as failed? If there is no better place to go to,
+ * they must not keep it from serving or from being repaired. */
 bool health_node_condemns(const struct core *core, int32_t member);
 
-/* Counts the members whose nodes are neither critical nor silent, up to `most`. */
-uint32_t health_count_usable_nodes(const struct core *core, const struct service *s, uint32_t most);
+/* Counts the members to which a service could go from a node whose checks fail, up to `most`. */
+uint32_t health_count_places(const struct core *core, const struct service *s, uint32_t most);
 
 #endif

@@ -175,6 +175,8 @@ static struct answers answers_to(const struct core *core, const struct check *ch
             answers.name |= bit;
         else if (cause == CAUSE_LOCAL)
             answers.local |= bit;
+        else if (cause == CAUSE_REPORTED)
+            answers.reported |= bit;
         else if (survey_is_lost(cause))
             answers.lost |= bit;
     }
@@ -210,10 +212,13 @@ static void count_answers(struct core *core, const struct check *check, int32_t 
 static void count_lost_checks(struct core *core, const struct check *check, int32_t by)
 {
     const struct answers *answers = &check->answers;
-    uint32_t asked = answers->known & ~(uint32_t)(answers->name | answers->local);
+    uint32_t asked =
+        answers->known & ~(uint32_t)(answers->name | answers->local | answers->reported);
     if (check->scope == SCOPE_VIP || (check->asks_fence && core->rules >= RULES_PLANNER))
         return; /* A fence device also answers for a node that is dead. */
-    if (check->is_quiet)
+    if (check->is_opaque && check->scope == SCOPE_NODE && core->rules >= RULES_EVIDENCE)
+        asked &= answers->lost; /* So may the plugin for its backup. */
+    else if (check->is_quiet)
         asked = SEAT_BIT(CONTROLLERS_MAX + 1) - 1;
     struct node *node = core_node(core, survey_node(core, check));
     for (uint32_t seat = 1; asked >> (seat - 1) != 0; seat++) {
@@ -256,12 +261,16 @@ void survey_refresh(struct core *core)
 
 /* ---------------------------------------------------------------- questions */
 
-/* Of a node that has only checks over SSH, their sessions are all that can be lost. */
+/* Of a node that has only checks over SSH, or plugins that name no cause, the sessions are all that
+ * can be lost. */
 static bool has_lost_session(const struct core *core, int32_t node, uint32_t seat)
 {
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct opinion *o = core_opinion(core, core_check(core, i), seat);
         if (o->is_known && was_not_run(core, o) && o->cause != CAUSE_NONE)
+            return true;
+        if (o->is_known && o->cause == CAUSE_REPORTED && o->state == STATE_CRITICAL &&
+            core_node(core, node)->reach_by[seat - 1] == REACH_DOWN)
             return true;
     }
     return false;

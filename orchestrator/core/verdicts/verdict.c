@@ -322,19 +322,25 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
     }
 }
 
-/* The first and the last usable node of a service decide about the members on all others. */
+/* The first and the last good place of a service decide about its members on failing nodes. */
+static void refresh_with_peers(struct core *core, int32_t member, struct effects *effects)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    refresh_member(core, member, effects);
+    if (core->rules < RULES_EVIDENCE || core->critical_nodes == 0 ||
+        health_count_places(core, s, 2) > 1)
+        return;
+    stale_service(core, core_member(core, member)->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_node_of(core, i)->verdict == STATE_CRITICAL)
+            refresh_member(core, i, effects);
+}
+
 static void refresh_members_of(struct core *core, int32_t node, struct effects *effects)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;
-         i = core_member(core, i)->next_on_node) {
-        const struct service *s = core_service(core, core_member(core, i)->service);
-        refresh_member(core, i, effects);
-        if (core->rules < RULES_EVIDENCE || health_count_usable_nodes(core, s, 2) > 1)
-            continue;
-        stale_service(core, core_member(core, i)->service);
-        for (int32_t k = s->member_first; k < s->member_first + s->member_count; k++)
-            refresh_member(core, k, effects);
-    }
+         i = core_member(core, i)->next_on_node)
+        refresh_with_peers(core, i, effects);
 }
 
 /* ---------------------------------------------------------------- the whole */
@@ -350,7 +356,7 @@ static void refresh_target(struct core *core, const struct check *check, struct 
         if (core_node_of(core, check->target)->is_silent ||
             election_is_followed(core, core_service(core, service)))
             stale_service(core, service);
-        refresh_member(core, check->target, effects);
+        refresh_with_peers(core, check->target, effects);
     } else if (refresh_node(core, check->target, effects)) {
         refresh_members_of(core, check->target, effects);
     }

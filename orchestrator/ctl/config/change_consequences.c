@@ -102,9 +102,9 @@ void report_new_powers(const Ephor__Policy *active, const Ephor__Policy *fresh)
         if (count > 1)
             text_format(others, sizeof(others), " and %zu more", count - 1);
         if (count > 0)
-            out_line(
-                "Check %s can now restart or move %s%s; with failover = false, it only notifies.",
-                check, first, others);
+            out_line("Check %s can restart or move %s%s once it has passed; with failover = false, "
+                     "it only notifies.",
+                     check, first, others);
     }
     json_decref(before);
     json_decref(after);

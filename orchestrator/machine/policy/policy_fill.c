@@ -1,6 +1,7 @@
 /* The policy fields of a core. */
 #include "orchestrator/machine/policy/policy_message.h"
 
+#include "orchestrator/base/network_plugins.h"
 #include "orchestrator/base/ocf.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
@@ -136,6 +137,19 @@ static bool has_thresholds(const Ephor__Check *check)
     return strcmp(check->type, "snmp") == 0;
 }
 
+static void fill_requests(const Ephor__Check *from, struct check *to)
+{
+    bool is_plugin = from->kind == EPHOR__CHECK_KIND__PLUGIN;
+    enum network_plugin plugin =
+        is_plugin ? network_plugin_find(from->argv, from->n_argv) : NETWORK_PLUGIN_NONE;
+    to->is_connection = from->kind == EPHOR__CHECK_KIND__TCP || plugin == NETWORK_PLUGIN_CONNECTION;
+    to->is_request = to->is_connection || plugin == NETWORK_PLUGIN_REQUEST ||
+                     from->kind == EPHOR__CHECK_KIND__HTTP ||
+                     (from->kind == EPHOR__CHECK_KIND__TALK && !to->is_ping);
+    to->is_opaque =
+        from->kind == EPHOR__CHECK_KIND__PASSIVE || (is_plugin && plugin == NETWORK_PLUGIN_NONE);
+}
+
 static void fill_rules(const Ephor__Check *from, struct check *to)
 {
     to->confirm = from->confirm;
@@ -143,9 +157,7 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
     to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
     to->is_of_host = is_of_host(from);
     to->has_thresholds = has_thresholds(from);
-    to->is_connection = from->kind == EPHOR__CHECK_KIND__TCP;
-    to->is_request = !to->is_ping && (to->is_connection || from->kind == EPHOR__CHECK_KIND__HTTP ||
-                                      from->kind == EPHOR__CHECK_KIND__TALK);
+    fill_requests(from, to);
     to->covers_host = strcmp(from->type, "host") == 0;
     to->asks_fence = from->kind == EPHOR__CHECK_KIND__FENCE_DEVICE;
     to->runs_on_node = policy_is_remote_check(from) && !to->asks_fence;

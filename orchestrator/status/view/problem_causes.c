@@ -57,6 +57,7 @@ static void index_findings(const struct links *l)
             l->reach[f->about.node] = i;
         if (f->kind == FINDING_NODE &&
             (view_is_down(l->core, f->about.node) ||
+             core_node(l->core, f->about.node)->verdict == STATE_CRITICAL ||
              health_of_node(l->core, f->about.node).serving == SERVING_NO))
             l->node[f->about.node] = i;
     }
@@ -120,7 +121,7 @@ static bool is_failing(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     if (s->run == RUN_ACTIVE && s->active != member)
         return view_is_down(core, m->node);
-    return !health_serves(health_of_member(core, member)) &&
+    return (!health_serves(health_of_member(core, member)) || health_node_condemns(core, member)) &&
            !election_excuses_member(core, member) && !membership_is_excused(core, member);
 }
 
