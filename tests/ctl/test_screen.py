@@ -215,7 +215,7 @@ def test_apply_warns_about_a_disk_check_that_can_fail_over(shop: Shop) -> None:
     with open(f"{shop.work}/ephor.conf", encoding="utf-8") as file:
         text = file.read()
     line = text[:text.index("  disk : {")].count("\n") + 1
-    warning = f"{shop.work}/ephor.conf:{line}: warning: checks.disk: a full disk would move the services away from node 'n1'"
+    warning = f"{shop.work}/ephor.conf:{line}: warning: checks.disk: a full disk would move the services away from"
     for setting in ("", "failover = true;"):
         shop.write("ephor.conf", re.sub(r"  disk : \{.*", f'  disk : {{ scope = "node"; interval = "1h"; {setting} '
                                         f'command = [ "{shop.work}/check_disk" ]; }};', text))

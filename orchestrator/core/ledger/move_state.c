@@ -42,22 +42,27 @@ bool move_may_try_another(const struct core *core, const struct service *s)
                           service_settings(s)->moves_max) <= core->at_ms;
 }
 
+static const char *name_renewal(const struct core *core, const struct service *s)
+{
+    if (replication_is_read_only(core, (int32_t)(s - core_service(core, 0))) ||
+        s->cause == RULE_PROBE_FIRST)
+        return "promote it again";
+    return s->cause == RULE_ORDERED      ? "stop it for a while"
+           : s->cause == RULE_REDEFINED  ? "restart it"
+           : s->cause == RULE_ROLE_LEASE ? "activate it again"
+                                         : "start it again, because no other member is fit";
+}
+
 void move_report_decision(const struct core *core, const struct service *s, const char *why,
                           struct effects *effects)
 {
     const char *would = s->is_observed ? "would " : "";
-    int32_t service = (int32_t)(s - core_service(core, 0)), target = s->target;
+    int32_t target = s->target;
     enum rule cause = (enum rule)s->cause;
     bool names_node = text_starts_with(why, "to ");
     if (target == s->from)
         journal_add(effects, SEVERITY_WARNING, EVENT_DECISION, service_name(s),
-                    "%s%s%s%s (rule %d, %s)", would,
-                    replication_is_read_only(core, service) || cause == RULE_PROBE_FIRST
-                        ? "promote it again"
-                    : cause == RULE_ORDERED    ? "stop it for a while"
-                    : cause == RULE_REDEFINED  ? "restart it"
-                    : cause == RULE_ROLE_LEASE ? "activate it again"
-                                               : "start it again, because no other member is fit",
+                    "%s%s%s%s (rule %d, %s)", would, name_renewal(core, s),
                     names_node ? ", on " : ": ", names_node ? why + strlen("to ") : why, cause,
                     rule_name(cause));
     else if (target == NONE)
