@@ -179,6 +179,43 @@ static void begin_alone(void)
     use_default_limits();
 }
 
+TEST(a_restart_that_has_run_out_of_time_may_still_be_starting)
+{
+    begin_alone();
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_wait(&b, service_settings(core_service(b.core, 0))->restart_timeout_ms);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    bench_wait(&b, 29000);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+static void start_in_vain(const char *from, const char *to)
+{
+    bench_done(&b, ORDER_STOP, from);
+    bench_done(&b, ORDER_RELEASE, from);
+    bench_done(&b, ORDER_START, to);
+    bench_done(&b, ORDER_HOLD, to);
+    bench_wait(&b, service_settings(core_service(b.core, 0))->restart_grace_ms);
+}
+
+TEST(a_service_that_was_started_everywhere_in_vain_gets_more_time)
+{
+    draft.run = RUN_ACTIVE;
+    draft.can_restart = false;
+    begin();
+    service_settings(core_service(b.core, 0))->moves_max = BUDGET_MAX;
+    service_settings(core_service(b.core, 0))->hold_down_ms = 0;
+    service_settings(core_service(b.core, 0))->restart_grace_ms = 5000;
+    fails(ON_N2, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_REFUSED);
+    start_in_vain("n1", "n2");
+    start_in_vain("n2", "n1");
+    bench_wait(&b, 24000);
+    ck_assert(is_explained(RULE_WAITING, "it may still be starting"));
+    bench_wait(&b, 1000);
+    ck_assert_uint_ne(bench_order(&b, ORDER_STOP, "n1"), 0);
+}
+
 static const struct {
     enum order_result result;
     int pauses_s[8];

@@ -48,6 +48,13 @@ static void add_backups(struct core *core)
     }
 }
 
+static void add_backups_and_request(struct core *core)
+{
+    add_backups(core);
+    add_address_check(core);
+    core_check(core, SECOND + 1)->is_request = true;
+}
+
 static void begin_with(void (*adjust)(struct core *core))
 {
     draft.more_checks = 2;
@@ -84,6 +91,27 @@ TEST(a_standby_whose_node_fails_a_check_is_better_than_none)
     bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
     hand_over("n1", "n2");
     ck_assert_uint_eq(restarts(ON_N2), 0);
+}
+
+TEST(a_check_of_a_node_restarts_no_service_that_cannot_leave)
+{
+    begin_with(add_backups);
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    fails(FIRST, CAUSE_WRONG);
+    bench_wait(&b, RETURN_MS);
+    ck_assert(!leaves("n1") && restarts(ON_N1) == 0);
+}
+
+TEST(an_answer_at_the_address_outweighs_a_check_of_the_node)
+{
+    draft.more_checks = 3;
+    draft.adjust = add_backups_and_request;
+    begin();
+    core_member(b.core, ON_N1)->checks = NONE;
+    passes(SECOND + 1);
+    fails(SECOND, CAUSE_WRONG);
+    fails(FIRST, CAUSE_WRONG);
+    ck_assert(health_serves(health_of_member(b.core, ON_N1)));
 }
 
 TEST(a_plugin_of_a_node_is_no_sign_of_life)

@@ -394,7 +394,10 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
     enum order_result result = f->outcome.result;
     bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
                          core_service(core, m->service)->has_users;
-    note_end_of_command(core, m, result != RESULT_DONE && result != RESULT_UNKNOWN);
+    /* A command that has used up its time may have left a slow start behind. */
+    bool has_timed_out = core->at_ms >= m->wake_ms - ORDER_SLACK_MS;
+    note_end_of_command(core, m,
+                        result != RESULT_DONE && result != RESULT_UNKNOWN && !has_timed_out);
     if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
         restart_set_step(core, m, STEP_IDLE, 0);
         m->rule = RULE_NONE;

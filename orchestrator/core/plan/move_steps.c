@@ -24,6 +24,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 enum { EARLIER_MS = 60000 };
@@ -425,6 +426,7 @@ static bool confirm(struct move *m)
         return true;
     bool tries_another =
         target->verdict == STATE_CRITICAL && move_may_try_another(m->core, m->s) &&
+        restart_pace_start_end_ms(m->core, m->goal.member) <= m->core->at_ms &&
         decide_is_allowed(m->core, m->service, NULL, &(struct decision){.wake_ms = NEVER_MS}) &&
         fit_best(m->core, head, dependency_member_on(m->core, head, target->node)) != NONE &&
         order_find_missing(m->core, m->service, NONE, m->d).service == NONE;

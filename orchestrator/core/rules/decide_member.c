@@ -14,6 +14,7 @@
 #include "orchestrator/core/rules/held_restarts.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -68,6 +69,21 @@ static bool is_outdated(const struct core *core, const struct member *m, struct 
         return false;
     rule_wake(d, reported_ms);
     rule_decide(d, trace, RULE_WAITING, "the policy is new: waiting for new results of the checks");
+    return true;
+}
+
+static bool may_be_starting(const struct core *core, int32_t member, struct rule_trace *trace,
+                            struct decision *d)
+{
+    int64_t end_ms = core_is_active(core, member) ? restart_pace_start_end_ms(core, member) : 0;
+    char wait[32];
+    if (end_ms <= core->at_ms)
+        return false;
+    rule_wake(d, end_ms);
+    rule_decide(d, trace, RULE_WAITING,
+                "it may still be starting, and is left alone for %s; if it needs longer, raise "
+                "restart_grace",
+                rule_time_left(core, trace, end_ms, wait));
     return true;
 }
 
@@ -149,7 +165,8 @@ void decide_member(const struct core *core, int32_t member, struct rule_trace *t
             decide_partly_failing(core, member, d);
         return;
     }
-    if (!decide_is_automatic(core, m->service, trace, d) || is_outdated(core, m, trace, d))
+    if (!decide_is_automatic(core, m->service, trace, d) || is_outdated(core, m, trace, d) ||
+        may_be_starting(core, member, trace, d))
         return;
     const char *obstacle = decide_restart_obstacle(core, trace, member, d, text);
     bool may_act = obstacle == NULL || core_is_active(core, member);

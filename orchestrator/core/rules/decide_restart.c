@@ -16,6 +16,7 @@
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/tally.h"
 
 /* Could another member do its work, if this one is not restarted again? */
 static bool has_elsewhere(const struct core *core, int32_t member, struct decision *d)
@@ -115,6 +116,8 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     if (health_node_condemns(core, member) &&
         (core->rules < RULES_EVIDENCE || node->is_silent || has_elsewhere(core, member, d)))
         return _("its node is down");
+    if (health_node_condemns(core, member) && tally_checks(core, m->checks).state != STATE_CRITICAL)
+        return _("only checks of its node fail");
     if (!node_is_reached(node)) {
         text_format(text, LINE_SIZE, _("%s is unreachable over SSH: %s"), node->name,
                     node_is_unreachable(node) ? node->reach_text : _("not reached yet"));

@@ -7,7 +7,7 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
 enum { FIRST_PAUSE_MS = 2000, START_PAUSE_MS = 30000, BEYOND_BUDGET_MS = 5000 };
-enum { LONG_PAUSE_TRY = 6, LONG_PAUSE_MS = 300000, DOUBLINGS_MAX = 5 };
+enum { LONG_PAUSE_TRY = 6, LONG_PAUSE_MS = 300000, DOUBLINGS_MAX = 5, QUICK_MOVES_MAX = 4 };
 
 static const struct service_settings *settings_of(const struct core *core, int32_t member)
 {
@@ -19,13 +19,17 @@ static uint32_t tries_of(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->tries;
 }
 
-static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
+/* One long pause lets a very slow start end. It comes later for a member that already answers. */
+static int64_t choose_pause_ms(const struct core *core, int32_t member, uint32_t tries,
+                               bool has_failed)
 {
     if (has_failed)
         return tries > DOUBLINGS_MAX ? OUTAGE_PAUSE_MS : (int64_t)FIRST_PAUSE_MS << (tries - 1);
     if (tries <= 2)
         return START_PAUSE_MS + (tries - 1) * START_PAUSE_MS / 2;
-    return tries == LONG_PAUSE_TRY ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
+    uint32_t long_try =
+        shared_cause_is_refusing(core, member) ? LONG_PAUSE_TRY : 2 * LONG_PAUSE_TRY;
+    return tries == long_try ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
 }
 
 /* The tries that come before a move have no pause. A short window asks for short pauses, but a move
@@ -39,7 +43,7 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
         return 0;
     if (can_move)
         return instance->restarted_ms + settings->restart_grace_ms + START_PAUSE_MS;
-    int64_t pause_ms = choose_pause_ms(tries, instance->is_restart_failed);
+    int64_t pause_ms = choose_pause_ms(core, member, tries, instance->is_restart_failed);
     /* Quick tries would spend a hard budget before the cause ends. */
     if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
         pause_ms = START_PAUSE_MS;
@@ -108,4 +112,31 @@ bool restart_pace_is_early(const struct core *core, int32_t member)
     return core_service(core, core_member(core, member)->service)->can_restart &&
            tries_of(core, member) < settings_of(core, member)->restart_budget &&
            restart_pace_pause_end_ms(core, member) > core->at_ms;
+}
+
+/* Every member has been critical since before these moves, so none of them has helped. */
+static uint32_t count_futile_moves(const struct core *core, const struct service *s)
+{
+    const struct budget *moves = &core_service_more(core, s)->moves;
+    int64_t down_ms = 0;
+    uint32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->since_ms > down_ms)
+            down_ms = core_member(core, i)->since_ms;
+    while (count < moves->count && moves->at_ms[count] >= down_ms)
+        count++;
+    return count;
+}
+
+int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (core->rules < RULES_EVIDENCE || s->run != RUN_ACTIVE ||
+        !node_is_reached(core_node_of(core, member)))
+        return 0;
+    uint32_t futile = count_futile_moves(core, s);
+    if (futile < (uint32_t)s->member_count && futile < QUICK_MOVES_MAX)
+        return 0;
+    return core_service_more(core, s)->moves.at_ms[0] +
+           choose_pause_ms(core, member, futile > 1 ? futile - 1 : 1, false);
 }

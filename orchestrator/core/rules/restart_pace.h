@@ -31,4 +31,8 @@ const char *restart_pace_obstacle(const struct core *core, const struct rule_tra
 /* Does the member only wait for its next try, and has it had few of them? */
 bool restart_pace_is_early(const struct core *core, int32_t member);
 
+/* A service that has been started on all its members in vain may just be slow. Until this time, it
+ * is left alone on the member that has started it last. */
+int64_t restart_pace_start_end_ms(const struct core *core, int32_t member);
+
 #endif

@@ -242,6 +242,16 @@ static bool has_passing_check(const struct core *core, const struct member *m)
     return false;
 }
 
+/* Does a request to one of its addresses show that the service works? */
+static bool answers_at_address(const struct core *core, const struct service *s)
+{
+    for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next)
+        for (int32_t i = core_vip(core, v)->checks; i != NONE; i = core_check(core, i)->next)
+            if (core_check(core, i)->is_request && health_serves(health_of_check(core, i)))
+                return true;
+    return false;
+}
+
 /* A service leaves a node that has stopped answering before its own checks have run again. */
 static bool may_be_dead(const struct core *core, const struct member *m)
 {
@@ -259,7 +269,8 @@ struct health health_of_member(const struct core *core, int32_t member)
                         (node->is_silent && !has_passing_check(core, m));
     enum state own = is_node_down ? tally_checks(core, m->checks).state : STATE_CRITICAL;
     if (own <= STATE_WARNING && core->rules >= RULES_EVIDENCE && !may_be_dead(core, m) &&
-        has_passing_check(core, m))
+        (has_passing_check(core, m) || (core_is_active(core, member) &&
+                                        answers_at_address(core, core_service(core, m->service)))))
         return judge_checks(core, own, m->checks);
     if (own != STATE_CRITICAL)
         return core->rules >= RULES_EVIDENCE && !node->is_silent
