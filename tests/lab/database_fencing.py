@@ -323,7 +323,7 @@ def halt_kills_a_server_that_hangs(db):
 
 
 def halt_needs_no_restart_with_a_unix_socket(db):
-    process = list_processes(db, 1)[0]
+    process = min(list_processes(db, 1), key=int)  # The others are children that save its data.
     halt_keeps_a_row_that_no_replica_has(db, 2)
     claim(process in list_processes(db, 1), "it was restarted")
 

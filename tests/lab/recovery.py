@@ -519,11 +519,10 @@ def a_flapping_member_is_told_and_better_than_none(lab):
 
 @scenario(tier="slow", settings='hold_down = "0s";', seconds=20)
 def when_nothing_is_left_it_says_so_and_goes_on_when_something_is(lab):
-    """The pause of rule 40 is a part of restart_window. With HASTY it could end before the restart has failed."""
     lab.lab("break-service", 2)
     wait_for("n2 is down", lambda: lab.service()["members"][1]["state"] == "critical")
     lab.lab("break-service", 1)
-    lab.in_journal("nothing is done \\(rule 40, failing-alike\\)", 40)
+    lab.in_journal("nothing is done \\(rule 5, no-candidate\\): no other member is fit, because check http", 40)
     lab.mend(2)
     lab.client_reaches("n2", 40)
 
