@@ -118,7 +118,7 @@ bool restart_pace_is_early(const struct core *core, int32_t member)
 static uint32_t count_futile_moves(const struct core *core, const struct service *s)
 {
     const struct budget *moves = &core_service_more(core, s)->moves;
-    int64_t down_ms = 0;
+    int64_t down_ms = core->at_ms - service_settings(s)->moves_window_ms + 1;
     uint32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (core_member(core, i)->since_ms > down_ms)
@@ -131,12 +131,15 @@ static uint32_t count_futile_moves(const struct core *core, const struct service
 int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
-    if (core->rules < RULES_EVIDENCE || s->run != RUN_ACTIVE ||
+    if (core->rules < RULES_EVIDENCE || s->run != RUN_ACTIVE || ledger_has_failed_stop(s) ||
         !node_is_reached(core_node_of(core, member)))
         return 0;
     uint32_t futile = count_futile_moves(core, s);
     if (futile < (uint32_t)s->member_count && futile < QUICK_MOVES_MAX)
         return 0;
-    return core_service_more(core, s)->moves.at_ms[0] +
-           choose_pause_ms(core, member, futile > 1 ? futile - 1 : 1, false);
+    const int64_t *moved_ms = core_service_more(core, s)->moves.at_ms;
+    int64_t fewer_ms = moved_ms[futile - 1] + service_settings(s)->moves_window_ms;
+    int64_t end_ms =
+        moved_ms[0] + choose_pause_ms(core, member, futile > 1 ? futile - 1 : 1, false);
+    return end_ms < fewer_ms ? end_ms : fewer_ms;
 }
