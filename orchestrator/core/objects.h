@@ -327,6 +327,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     int64_t halt_again_ms;  /* Its stop as a clone ended then, or is not repeated until then. */
     int64_t restarted_ms;   /* The command of its newest restart has ended then. */
     bool is_restart_failed; /* That command has reported a failure. */
+    bool has_failed;        /* It has failed where it should run, and has not worked since. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
     bool was_launched;      /* Ephor has ordered its start since the boot. */

@@ -220,7 +220,7 @@ static const struct {
     enum order_result result;
     int pauses_s[8];
 } paces[] = {{RESULT_FAILED, {2, 4, 8, 16, 32, 60, 60, 60}},
-             {RESULT_DONE, {30, 45, 60, 60, 60, 300, 60, 60}}};
+             {RESULT_DONE, {30, 45, 60, 120, 60, 60, 60, 240}}};
 
 TEST(test_rule_9_the_only_member_is_always_tried_again, .rows = COUNT_OF(paces))
 {

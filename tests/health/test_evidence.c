@@ -114,6 +114,25 @@ TEST(an_answer_at_the_address_outweighs_a_check_of_the_node)
     ck_assert(health_serves(health_of_member(b.core, ON_N1)));
 }
 
+TEST(a_service_returns_to_a_failing_node_if_it_starts_nowhere_else)
+{
+    draft.run = RUN_ACTIVE;
+    begin_with(add_backups);
+    fails(ON_N2, CAUSE_REFUSED);
+    fails(FIRST, CAUSE_WRONG);
+    bench_done(&b, ORDER_STOP, "n1");
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RELEASE, "n1");
+    bench_end(&b, ORDER_START, "n2", RESULT_FAILED);
+    bench_done(&b, ORDER_STOP, "n2");
+    bench_done(&b, ORDER_START, "n1");
+    bench_done(&b, ORDER_HOLD, "n1");
+    passes(ON_N1);
+    bench_wait(&b, 2 * AVOID_MS);
+    ck_assert_str_eq(bench_active(&b), "n1");
+    ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
+}
+
 TEST(a_plugin_of_a_node_is_no_sign_of_life)
 {
     begin_with(add_backups);

@@ -158,6 +158,13 @@ static void abandon(struct core *core, struct service *s, const struct decision 
         return_to_origin(core, s);
 }
 
+/* The members on nodes whose checks fail may now be the best that is left. */
+static void note_failed_start(struct core *core, const struct service *s)
+{
+    verdict_note_run(core, s->target, true);
+    core->is_stale |= core->critical_nodes > 0;
+}
+
 static void avoid_target(struct core *core, const struct service *s)
 {
     int32_t head = dependency_head(core, number_of(core, s));
@@ -178,6 +185,7 @@ static void give_up(struct core *core, struct service *s, bool may_run, const ch
     journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s), "%s did not take over: %s",
                 core_node_of(core, s->target)->name, why);
     avoid_target(core, s);
+    note_failed_start(core, s);
     stop_request_note_failure(core, s);
     if (!may_run) {
         drop_goal(core, s);
@@ -353,6 +361,8 @@ static void finish(struct core *core, struct service *s, const char *doubt, stru
         journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
                     "its checks have not confirmed yet that it works on %s; %s",
                     core_node_of(core, s->target)->name, doubt);
+    if (core_member(core, s->target)->verdict == STATE_CRITICAL && doubt[0] != '\0')
+        note_failed_start(core, s);
     move_finish(core, number_of(core, s), effects);
 }
 

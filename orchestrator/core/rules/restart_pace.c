@@ -7,7 +7,7 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
 enum { FIRST_PAUSE_MS = 2000, START_PAUSE_MS = 30000, BEYOND_BUDGET_MS = 5000 };
-enum { LONG_PAUSE_TRY = 6, LONG_PAUSE_MS = 300000, DOUBLINGS_MAX = 5, QUICK_MOVES_MAX = 4 };
+enum { LONGEST_PAUSE_MS = 300000, DOUBLINGS_MAX = 5, QUICK_MOVES_MAX = 4 };
 
 static const struct service_settings *settings_of(const struct core *core, int32_t member)
 {
@@ -19,17 +19,17 @@ static uint32_t tries_of(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->tries;
 }
 
-/* One long pause lets a very slow start end. It comes later for a member that already answers. */
-static int64_t choose_pause_ms(const struct core *core, int32_t member, uint32_t tries,
-                               bool has_failed)
+static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
 {
     if (has_failed)
         return tries > DOUBLINGS_MAX ? OUTAGE_PAUSE_MS : (int64_t)FIRST_PAUSE_MS << (tries - 1);
     if (tries <= 2)
         return START_PAUSE_MS + (tries - 1) * START_PAUSE_MS / 2;
-    uint32_t long_try =
-        shared_cause_is_refusing(core, member) ? LONG_PAUSE_TRY : 2 * LONG_PAUSE_TRY;
-    return tries == long_try ? LONG_PAUSE_MS : OUTAGE_PAUSE_MS;
+    int64_t long_ms = (int64_t)tries * START_PAUSE_MS;
+    bool is_power_of_two = (tries & (tries - 1)) == 0;
+    if (!is_power_of_two)
+        return OUTAGE_PAUSE_MS;
+    return long_ms < LONGEST_PAUSE_MS ? long_ms : LONGEST_PAUSE_MS;
 }
 
 /* The tries that come before a move have no pause. A short window asks for short pauses, but a move
@@ -43,7 +43,7 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
         return 0;
     if (can_move)
         return instance->restarted_ms + settings->restart_grace_ms + START_PAUSE_MS;
-    int64_t pause_ms = choose_pause_ms(core, member, tries, instance->is_restart_failed);
+    int64_t pause_ms = choose_pause_ms(tries, instance->is_restart_failed);
     /* Quick tries would spend a hard budget before the cause ends. */
     if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
         pause_ms = START_PAUSE_MS;
@@ -139,7 +139,6 @@ int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
         return 0;
     const int64_t *moved_ms = core_service_more(core, s)->moves.at_ms;
     int64_t fewer_ms = moved_ms[futile - 1] + service_settings(s)->moves_window_ms;
-    int64_t end_ms =
-        moved_ms[0] + choose_pause_ms(core, member, futile > 1 ? futile - 1 : 1, false);
+    int64_t end_ms = moved_ms[0] + choose_pause_ms(futile > 1 ? futile - 1 : 1, false);
     return end_ms < fewer_ms ? end_ms : fewer_ms;
 }

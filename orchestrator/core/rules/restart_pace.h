@@ -6,8 +6,9 @@
  *     it has succeeded                     30 s, 45 s, then a minute; it may still be starting
  *     another member can take over         30 s after the grace, unless the service has moved
  *
- * Nothing tells a slow start from a useless one. So one pause lasts five minutes, lest a start
- * that needs more than a minute be interrupted for ever.
+ * Nothing tells a slow start from a useless one. Lest a start that needs more than a minute be
+ * interrupted for ever, the 4th, 8th, 16th ... pause is longer: 2, 4 and then 5 minutes. None of
+ * these is longer than the outage has already lasted.
  *
  * A budget that the file sets is a hard limit, and its pauses begin with 30 s. Beyond the default
  * one, a failure has to last a few seconds: the service can move first, and a server that recovers

@@ -204,13 +204,15 @@ enum state health_uptime_state(const struct core *core, int32_t node)
                : health_state(health, (enum state)n->verdict);
 }
 
-/* A standby without data proves by its own checks whether it could serve. */
+/* A standby without data proves by its own checks whether it could serve. Of one that is stopped,
+ * only its last run tells. */
 static bool is_usable(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     return node->verdict != STATE_CRITICAL && !node->is_silent &&
+           !ledger_instance_of(core, member)->has_failed &&
            (s->run != RUN_EVERYWHERE || s->can_promote ||
             tally_checks(core, m->checks).state != STATE_CRITICAL);
 }

@@ -299,9 +299,18 @@ static void report_member(const struct core *core, int32_t i, struct effects *ef
                 word_of(core, EVENT_MEMBER, i, state, effects, word));
 }
 
+void verdict_note_run(struct core *core, int32_t i, bool has_failed)
+{
+    struct member *member = core_member(core, i);
+    if (core->rules >= RULES_EVIDENCE && core_service(core, member->service)->run == RUN_ACTIVE &&
+        member->checks != NONE && ledger_instance_of(core, i)->has_failed != has_failed)
+        core_change_member(core, member)->instance.has_failed = has_failed;
+}
+
 static void refresh_member(struct core *core, int32_t i, struct effects *effects)
 {
     struct member *member = core_member(core, i);
+    const struct service *s = core_service(core, member->service);
     struct tally tally = tally_checks(core, member->checks);
     enum state state = health_node_condemns(core, i) ? STATE_CRITICAL : tally.state;
     if (state != member->verdict || member->is_known != tally.is_known)
@@ -315,6 +324,9 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
         member->since_ms = core->at_ms;
         common_cause_changed(core, i, fall_ms);
         note_fall(core, i, before);
+        if (state <= STATE_WARNING ||
+            (tally.state == STATE_CRITICAL && s->active == i && !ledger_is_moving(s)))
+            verdict_note_run(core, i, state == STATE_CRITICAL);
     }
     if (tally.is_known && state != member->told) {
         report_member(core, i, effects);

@@ -52,4 +52,7 @@ bool verdict_is_outdated(const struct core *core, int32_t check);
 void verdict_ask_stale(const struct core *core, const struct service *service,
                        struct effects *effects);
 
+/* Remembers how a member that runs only while it is active has done there. */
+void verdict_note_run(struct core *core, int32_t member, bool has_failed);
+
 #endif
