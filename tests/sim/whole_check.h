@@ -112,8 +112,8 @@ struct whole_board { /* of one moment of the log */
 };
 
 void whole_board_apply(struct whole *whole, struct whole_board *board, const Ephor__Fact *fact);
-/* Does a quorum report that most runs of this check fail? */
-bool whole_board_fails_mostly(const struct whole *whole, const struct whole_board *board,
+/* Does a quorum report that a share of the runs of this check fails? */
+bool whole_board_fails_partly(const struct whole *whole, const struct whole_board *board,
                               uint32_t check);
 bool whole_board_agrees(const struct whole *whole, const struct whole_board *board, uint32_t check,
                         char *why, size_t size);

@@ -143,7 +143,7 @@ static bool agrees(const struct whole *whole, const struct whole_board *board, u
             continue;
         able++;
         if (!o->is_known ||
-            (basis == BY_SHARES ? o->failing_percent <= 50 : state != STATE_CRITICAL))
+            (basis == BY_SHARES ? o->failing_percent == 0 : state != STATE_CRITICAL))
             continue;
         critical++;
         unseen += basis == BY_SHARES ? board->critical_us[seat][check] == 0
@@ -164,7 +164,7 @@ bool whole_board_agrees(const struct whole *whole, const struct whole_board *boa
            agrees(whole, board, check, BY_OPINIONS, why, size);
 }
 
-bool whole_board_fails_mostly(const struct whole *whole, const struct whole_board *board,
+bool whole_board_fails_partly(const struct whole *whole, const struct whole_board *board,
                               uint32_t check)
 {
     char why[SIM_DETAIL_SIZE];

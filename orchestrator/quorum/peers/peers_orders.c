@@ -294,6 +294,8 @@ static void add_order(void *data, const struct order *order)
         return;
     to->left_ms = order->deadline_ms -
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
+    if (to->left_ms > INT32_MAX) /* A question to a fence device may have no deadline. */
+        to->left_ms = INT32_MAX;
     if (order->kind == ORDER_FENCE || order->kind == ORDER_POWER)
         fill_fence(list, order, to);
     else if (order->kind == ORDER_ARM)
