@@ -39,7 +39,8 @@ struct whole_truth { /* the state after the newest entry that anybody has applie
         /* Its node was switched off, or a person said that it is stopped there, and Ephor still has
          * to stop it. */
         bool is_leftover;
-        bool is_declared; /* It is a leftover for the second reason. */
+        bool is_declared;     /* It is a leftover for the second reason. */
+        bool has_failed_stop; /* The core forgets that as soon as it switches the node off. */
         struct whole_spent restarts;
     } members[WHOLE_MEMBERS];
     struct {
