@@ -15,10 +15,10 @@
 
 #include <string.h>
 
-enum { NAMED_MAX = 3 };
+enum { NAMED_MAX = 5, NAMES_SIZE = 3 * NAME_SIZE }; /* Longer ones would cut off the reason. */
 
 struct names {
-    uint32_t count;
+    uint32_t count, omitted;
     char text[LINE_SIZE];
 };
 
@@ -38,16 +38,18 @@ static void append(struct names *names, const char *separator, const char *name)
 
 static void add_service(struct names *names, const char *name)
 {
-    if (names->count++ < NAMED_MAX)
+    if (names->count++ < NAMED_MAX && strlen(names->text) + strlen(name) < NAMES_SIZE)
         append(names, ", ", name);
+    else
+        names->omitted++;
 }
 
 static const char *end_services(struct names *names)
 {
     size_t used = strlen(names->text);
-    if (names->count > NAMED_MAX)
+    if (names->omitted > 0)
         text_format(names->text + used, sizeof(names->text) - used, _(" and %u more"),
-                    names->count - NAMED_MAX);
+                    names->omitted);
     return names->text;
 }
 
