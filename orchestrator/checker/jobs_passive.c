@@ -44,10 +44,18 @@ static void add_event_items(struct observation *o, int64_t time_s)
     }
 }
 
+static void set_received(struct job_more *more, int64_t received_wall_ms)
+{
+    int64_t age_ms = now_wall_ms() - received_wall_ms;
+    more->received_ms = now_mono_ms() - (age_ms > 0 ? age_ms : 0);
+}
+
 static void take_result(struct jobs *jobs, struct job *job, const Ephor__PassiveResult *result)
 {
     struct observation o = {.state = (Ephor__State)((unsigned)result->state % 4)};
     bool is_restored = result->time_s == PASSIVE_RESTORED_S;
+    bool is_dated = is_restored && result->received_wall_ms > 0;
+    int64_t received_wall_ms = is_dated ? result->received_wall_ms : now_wall_ms();
     if (is_restored && job->is_known)
         return;
     struct job_more *more = job_change_more(jobs, job);
@@ -56,15 +64,22 @@ static void take_result(struct jobs *jobs, struct job *job, const Ephor__Passive
         if (passive_is_late(result->time_s, more->found_s, now_s))
             return;
         more->found_s = passive_found_s(result->time_s, now_s);
-        more->received_ms = now_mono_ms();
+        set_received(more, received_wall_ms);
     }
+    if (is_dated && now_wall_ms() - received_wall_ms >= job->check->fresh_ms &&
+        job->check->fresh_ms > 0) {
+        job_look_at_age(jobs, job);
+        return;
+    }
+    if (is_restored && result->is_only_date)
+        return;
     o.is_truncated = !plugin_output_split(result->output, strlen(result->output), o.output,
                                           sizeof(o.output), o.perfdata, sizeof(o.perfdata));
     if (o.output[0] == '\0')
         text_copy(o.output, sizeof(o.output), "(it came without a text)");
     if (!is_restored && check_param(job->check, "volatile")[0] != '\0')
         add_event_items(&o, result->time_s);
-    job_learn(jobs, job, &o, now_wall_ms());
+    job_learn(jobs, job, &o, received_wall_ms);
 }
 
 /* As it was told then, but for its age. */
@@ -72,13 +87,13 @@ static void recall_passive(struct jobs *jobs, struct job *job, const struct resu
 {
     struct observation o = {.state = (Ephor__State)(last->state % 4)};
     struct job_more *more = job_change_more(jobs, job);
-    int64_t now_ms = now_wall_ms(), received_ms = last->started_wall_ms;
+    int64_t received_ms = last->started_wall_ms;
     int64_t opened_ms = (int64_t)last->asked_from_s * 1000; /* no result gets old before */
     if (received_ms < opened_ms)
         received_ms = opened_ms;
     if (more != NULL) {
         more->found_s = last->found_s;
-        more->received_ms = now_mono_ms() - (received_ms < now_ms ? now_ms - received_ms : 0);
+        set_received(more, received_ms);
     }
     text_copy(o.reason, sizeof(o.reason), last->reason);
     text_copy(o.output, sizeof(o.output), last->output);

@@ -174,7 +174,8 @@ struct node_outage {          /* Scratch of diagnosis/outage.c. */
     int32_t lost;         /* answers and logins that do not get through */
     uint16_t ssh_down;    /* seats */
     uint8_t asks;
-    bool is_growing; /* the last change of `lost` was an increase */
+    bool is_doubtful; /* It began while results were missing. */
+    bool is_growing;  /* the last change of `lost` was an increase */
 };
 
 /* Has a node run without a break since before a data hold? LOST: It was unreachable by then. */

@@ -242,7 +242,7 @@ enum dependency_kind {
     X(17, OPERATOR, "operator", "an operator requested it")                                        \
     X(18, WAITING, "waiting", "waiting for the first results of all members")                      \
     X(19, OUT_OF_REACH, "out-of-reach",                                                            \
-      "an unreachable node loses its addresses when their leases expire: the service leaves it")   \
+      "the node has lost power, its network or SSH: the service leaves when its leases expire")    \
     X(20, NOT_GATHERED, "not-gathered",                                                            \
       "a new leader acts once most controllers have reported or are known to be down")             \
     X(21, MANY_AT_ONCE, "many-at-once",                                                            \

@@ -6,6 +6,7 @@
 #include "orchestrator/diagnosis/diagnose_text.h"
 
 enum { ASK_ANSWERING = 1, ASK_FAILING = 2 };
+enum { FIRST_RESULTS_MS = 20000 };
 enum { AGAIN_MS = 5000 }; /* a request makes further checks fail, each of which would repeat it */
 
 /* A full disk may keep a node from serving, but does not make it unreachable. */
@@ -91,6 +92,14 @@ static void follow_losses(struct core *core, int32_t i, const struct ground *g,
     o->ssh_down = (uint16_t)g->ssh_down;
 }
 
+static bool has_lost_results(const struct core *core, int32_t node)
+{
+    int32_t i = survey_first_check(core, node);
+    while (i != NONE && !check_has_lost_result(core_check(core, i)))
+        i = survey_next_check(core, i);
+    return i != NONE;
+}
+
 void outage_track(struct core *core, int32_t node, struct effects *effects)
 {
     struct node_outage *o = &core_node(core, node)->outage;
@@ -102,6 +111,10 @@ void outage_track(struct core *core, int32_t node, struct effects *effects)
     if (!was_down)
         o->down_ms = effects == NULL ? guess_down_ms(core, node) : core->at_ms;
     o->back_ms = was_down ? core->at_ms : 0;
+    /* After a restart, a node that only lacks SSH seems down until its other checks have run. */
+    if (was_down && o->is_doubtful && core->at_ms - o->down_ms < FIRST_RESULTS_MS)
+        o->down_ms = o->back_ms = 0;
+    o->is_doubtful = !was_down && has_lost_results(core, node);
     ask_children(core, node, was_down ? ASK_FAILING : ASK_ANSWERING, effects);
     if (was_down)
         ask(core, node, ASK_FAILING, effects);
@@ -112,7 +125,7 @@ static bool is_asked(const struct core *core, int32_t i, uint8_t asks)
     const struct check *check = core_check(core, i);
     bool is_failing = check->verdict != STATE_OK || survey_has_bad_opinion(core, i);
     bool is_lost = check->answers.lost != 0 && check->answers.lost == check->answers.known;
-    return check->is_known &&
+    return (check->is_known || check->answers.known != 0) &&
            (((asks & ASK_FAILING) != 0 && is_failing) || ((asks & ASK_ANSWERING) != 0 && !is_lost));
 }
 

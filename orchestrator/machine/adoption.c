@@ -466,8 +466,10 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
         machine->previous_policy_index = machine->policy_index;
         renumbering_make(&machine->previous_checks, s->core, machine->core, NOUN_CHECK);
     }
-    if (!is_same)
+    if (!is_same) {
         parking_store(machine, s->core);
+        problem_records_note_renames(&machine->problems, machine->core, s->core);
+    }
     struct label_change labels;
     label_downtimes_prepare(&labels, machine, s->core);
     struct shared_bytes *old = successor_activate(machine, s, digest);
@@ -479,6 +481,7 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
         source_states_adopt(&machine->sources, machine->policy, machine->core);
     }
     notifications_adopt(&machine->notifications, machine->policy);
+    passive_waits_store(&machine->passive_waits, machine->core, NULL, 0);
 }
 
 bool adoption_graft(struct machine *machine, const struct instance *instances, size_t count,

@@ -37,6 +37,8 @@ void machine_close(struct machine *machine)
     rolling_close(&machine->rolling);
     announcements_close(&machine->announcements);
     notifications_close(&machine->notifications);
+    problem_records_close(&machine->problems);
+    passive_waits_close(&machine->passive_waits);
     timeline_close(&machine->timeline);
     moves_close(&machine->moves);
     revocations_close(&machine->revocations);
@@ -210,6 +212,12 @@ static void change_silence(struct machine *machine, const Ephor__Fact *fact,
     else if (fact->body_case == EPHOR__FACT__BODY_ANNOUNCE)
         announcements_apply(&machine->announcements, machine->policy, fact->announce, fact->wall_ms,
                             effects);
+    else if (fact->notification->n_problems > 0 && machine->core->rules >= RULES_PROBLEMS)
+        problem_records_store(&machine->problems, &machine->notifications, fact->notification,
+                              fact->wall_ms, effects);
+    else if (fact->notification->n_waits > 0 && machine->core->rules >= RULES_PROBLEMS)
+        passive_waits_store(&machine->passive_waits, machine->core, fact->notification->waits,
+                            fact->notification->n_waits);
     else if (fact->notification->n_rechecks > 0)
         recheck_for_notifier(&machine->recheck, machine->core, machine->index, fact->notification);
     else

@@ -14,7 +14,9 @@
 #include "orchestrator/machine/login_results.h"
 #include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/notifications.h"
+#include "orchestrator/machine/passive_waits.h"
 #include "orchestrator/machine/policy/renumbering.h"
+#include "orchestrator/machine/problem_records.h"
 #include "orchestrator/machine/recheck.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
@@ -57,8 +59,10 @@ struct machine {
     struct appended appended;
     uint64_t previous_policy_index;
     struct renumbering previous_checks;
-    struct history history;             /* its last one is the active policy */
-    struct registry registry;           /* who observes */
+    struct history history;   /* its last one is the active policy */
+    struct registry registry; /* who observes */
+    struct problem_records problems;
+    struct passive_waits passive_waits;
     struct notifications notifications; /* who was told of what */
     struct rolling rolling;             /* rolling maintenance */
     uint64_t index, term;               /* of the last entry applied */

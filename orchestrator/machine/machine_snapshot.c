@@ -81,6 +81,10 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         add_authors(machine, messages, &snapshot);
         add_observers(machine, messages, &snapshot);
         snapshot.dropped = machine->dropped;
+        snapshot.problems = machine->problems.list;
+        snapshot.n_problems = machine->problems.count;
+        snapshot.passive_waits = machine->passive_waits.list;
+        snapshot.n_passive_waits = machine->passive_waits.count;
         snapshot.fresh_logins = machine->logins.list;
         snapshot.n_fresh_logins = machine->logins.count;
         snapshot.changed_index = machine->changed_index;
@@ -149,6 +153,7 @@ static int validate_records(const Ephor__Snapshot *snapshot, struct errbuf *e)
 static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, struct errbuf *e)
 {
     struct notifications notifications = {.silences = NULL};
+    struct problem_records problems = {.list = NULL};
     struct former_definitions formers = {.list = NULL};
     struct history history;
     struct successor s;
@@ -157,12 +162,15 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         err = validate_records(snapshot, e);
     if (err == ERR_OK && !notifications_restore(&notifications, s.core, snapshot))
         err = err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of receivers");
+    if (err == ERR_OK && !problem_records_restore(&problems, snapshot))
+        err = err_set(e, ERR_CORRUPT, "the snapshot contains an invalid record of a problem");
     if (err == ERR_OK && !former_definitions_restore(&formers, s.core, snapshot))
         err = err_set(e, ERR_CORRUPT, "the snapshot contains an invalid definition of a service");
     if (err == ERR_OK && restore_history(snapshot, &history) != ERR_OK)
         err = err_set(e, ERR_NOMEM, "out of memory");
     if (err != ERR_OK) {
         notifications_close(&notifications);
+        problem_records_close(&problems);
         former_definitions_close(&formers);
         successor_close(&s);
         return ERR_CORRUPT;
@@ -172,6 +180,11 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
     machine->history = history;
     notifications_close(&machine->notifications);
     machine->notifications = notifications;
+    problem_records_close(&machine->problems);
+    machine->problems = problems;
+    passive_waits_close(&machine->passive_waits);
+    passive_waits_store(&machine->passive_waits, machine->core, snapshot->passive_waits,
+                        snapshot->n_passive_waits);
     former_definitions_close(&machine->former_definitions);
     machine->former_definitions = formers;
     machine->previous_policy_index = snapshot->previous_policy_index;

@@ -288,7 +288,8 @@ void notifications_apply(struct notifications *notifications, const struct core 
 static bool is_well(const struct core *core, const struct object *object)
 {
     return !object_exists(object) ||
-           (!object_flaps(core, object) && !object_has_problem(core, object));
+           (!object_flaps(core, object) && !object_has_problem(core, object) &&
+            (core->rules < RULES_PROBLEMS || !object_awaits_results(core, object)));
 }
 
 static bool is_solved(const struct notifications *notifications, const struct core *core,

@@ -98,7 +98,10 @@ enum { RULES_SELECTED_SILENCES = RULES_HEALTH };
 bool silence_is_meant(const struct silence *silence, const Ephor__SilenceRequest *asked);
 
 /* Does the target of a critical problem still serve? Earlier rules have not recorded that. */
-enum impact { IMPACT_UNRECORDED, IMPACT_SERVES, IMPACT_OUTAGE };
+enum notified_target { TARGET_UNRECORDED, TARGET_SERVES, TARGET_FAILS };
+
+/* These rules have problem_records.h, missed messages, former incidents, and the last state. */
+enum { RULES_PROBLEMS = 18 };
 
 struct notified_problem { /* what a receiver knows of one problem */
     char object[ID_SIZE];
@@ -112,9 +115,26 @@ struct notified_problem { /* what a receiver knows of one problem */
     int64_t since_wall_ms;    /* when it began; 0: not recorded */
     int64_t news_ms;          /* the latest check_news_ms that was reported */
     struct item_tally items;  /* as of the last message */
-    enum impact impact;
+    enum notified_target target;
+    enum state eased; /* the better state that was reported last; OK: that was `state` */
     bool is_consequence;
-    bool is_view_only; /* See notifications_is_view_only. */
+    bool is_view_only;    /* See notifications_is_view_only. */
+    bool is_missed;       /* Its message was due, but has not arrived. */
+    bool is_acknowledged; /* The last message said so. */
+};
+
+static inline enum state notified_last_state(const struct notified_problem *told)
+{
+    return told->eased != STATE_OK ? told->eased : told->state;
+}
+
+enum { FORMER_INCIDENTS_MAX = 1024 }; /* of a receiver */
+
+/* The last problem of this incident has gone on to a new one. It stays open at the pager until that
+ * problem ends. */
+struct former_incident {
+    char object[ID_SIZE];
+    uint64_t incident;
 };
 
 struct notified_receiver {
@@ -126,6 +146,8 @@ struct notified_receiver {
     char sender[NAME_SIZE];            /* the controller whose message is on its way; "": none */
     struct notified_problem *problems; /* by object */
     uint32_t count;
+    struct former_incident *formers; /* oldest first */
+    uint32_t former_count;
 };
 
 struct notifications { /* all zero: never used */
@@ -159,6 +181,10 @@ void notifications_apply(struct notifications *notifications, const struct core 
 void notifications_report(struct notifications *notifications, uint32_t rules,
                           const Ephor__Notification *told, int64_t wall_ms,
                           struct effects *effects);
+
+/* These two are for notifications_report. The first one precedes the other changes of a message. */
+void notified_reassign(struct notified_receiver *receiver, const Ephor__Notification *m);
+void notified_close_former(struct notified_receiver *receiver, uint64_t incident);
 
 /* Adds the problems that another history has notified, so that their ends are notified, too. */
 void notifications_merge(struct notifications *notifications,
@@ -248,6 +274,10 @@ enum state object_state(const struct core *core, const struct object *object);
 
 bool object_flaps(const struct core *core, const struct object *object);
 
+/* Has one of its checks failed before all controllers restarted, and had no result since? It may
+ * look well meanwhile. */
+bool object_awaits_results(const struct core *core, const struct object *object);
+
 /* Can it be acknowledged? Also while it flaps, or only some controllers have trouble with it. */
 bool object_has_problem(const struct core *core, const struct object *object);
 
@@ -282,6 +312,9 @@ static inline enum quiet silence_quiet(const struct silence *silence)
  * also covers what runs there, and a service whose trouble is all on such nodes. */
 enum quiet notifications_quiet(const struct notifications *notifications, const struct core *core,
                                const char *name, int64_t wall_ms, const struct silence **silence);
+
+/* The outage of such a service is not covered by the downtime of a node. */
+bool object_has_standby(const struct core *core, const struct object *object);
 
 /* A service with a second primary is reported whatever operators have planned or acknowledged. */
 bool object_cannot_be_silenced(const struct core *core, const struct object *object);

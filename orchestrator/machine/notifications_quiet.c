@@ -183,6 +183,34 @@ bool object_flaps(const struct core *core, const struct object *object)
            verdict_flaps(core, core_service(core, object->service), core->at_ms) > 0;
 }
 
+static bool check_awaits_result(const struct check *check)
+{
+    return check_has_lost_result(check) && check->told != STATE_OK;
+}
+
+static bool list_awaits_results(const struct core *core, int32_t i)
+{
+    while (i != NONE && !check_awaits_result(core_check(core, i)))
+        i = core_check(core, i)->next;
+    return i != NONE;
+}
+
+bool object_awaits_results(const struct core *core, const struct object *o)
+{
+    if (o->check != NONE)
+        return check_awaits_result(core_check(core, o->check));
+    if (o->member != NONE)
+        return list_awaits_results(core, core_member(core, o->member)->checks);
+    if (o->service == NONE || o->vip != NONE)
+        return o->vip == NONE && o->node != NONE &&
+               list_awaits_results(core, core_node(core, o->node)->checks);
+    const struct service *s = core_service(core, o->service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (list_awaits_results(core, core_member(core, i)->checks))
+            return true;
+    return false;
+}
+
 /* A silent node, and its members, may have no check of their own that says so. */
 static bool is_silently_down(const struct core *core, const struct object *object)
 {
@@ -481,6 +509,30 @@ static enum quiet quiet_service(const struct notifications *notifications, const
     return quiet;
 }
 
+bool object_has_standby(const struct core *core, const struct object *object)
+{
+    return core->rules >= RULES_PROBLEMS && core_service(core, object->service)->member_count > 1;
+}
+
+/* Work on a node explains what clients notice only if the service can run nowhere else. */
+static enum quiet quiet_for_clients(const struct notifications *notifications,
+                                    const struct core *core, const struct object *object,
+                                    int64_t wall_ms, const struct silence **silence)
+{
+    const struct service *s = core_service(core, object->service);
+    bool flaps = core->rules >= RULES_PROBLEMS && object_flaps(core, object);
+    if (flaps && !object_has_standby(core, object))
+        return quiet_node(notifications, core, core_member(core, s->active)->node, wall_ms,
+                          silence);
+    enum quiet quiet =
+        flaps ? QUIET_NOT : quiet_service(notifications, core, object->service, wall_ms, silence);
+    if (quiet != QUIET_DOWNTIME || !object_has_standby(core, object) ||
+        health_of_service(core, object->service).serving != SERVING_NO)
+        return quiet;
+    *silence = NULL;
+    return QUIET_NOT;
+}
+
 bool object_cannot_be_silenced(const struct core *core, const struct object *object)
 {
     return object->service != NONE && object->member == NONE && object->vip == NONE &&
@@ -500,7 +552,7 @@ enum quiet notifications_planned(const struct notifications *notifications, cons
         return quiet_node(notifications, core, object->node, wall_ms, silence);
     return object->service == NONE
                ? QUIET_NOT
-               : quiet_service(notifications, core, object->service, wall_ms, silence);
+               : quiet_for_clients(notifications, core, object, wall_ms, silence);
 }
 
 const struct silence *notifications_acknowledged(const struct notifications *notifications,

@@ -76,10 +76,30 @@ static bool add_problems(const struct notified_receiver *receiver, Ephor__Notifi
         to->news_ms = from->news_ms;
         to->failing_items = from->items.failing;
         to->critical_items = from->items.critical;
-        to->impact = from->impact;
+        to->impact = from->target;
+        to->eased = (Ephor__State)from->eased;
+        to->missed = from->is_missed;
+        to->acknowledged = from->is_acknowledged;
         to->view_only = from->is_view_only;
     }
     message->n_problems = count;
+    return true;
+}
+
+static bool add_formers(const struct notified_receiver *receiver, Ephor__NotifiedReceiver *message)
+{
+    size_t count = receiver->former_count;
+    Ephor__FormerIncident **pointers = allocate(count, sizeof(**pointers));
+    message->former_incidents = pointers;
+    if (pointers == NULL)
+        return false;
+    Ephor__FormerIncident *messages = (Ephor__FormerIncident *)(void *)(pointers + count + 1);
+    for (size_t i = 0; i < count; i++) {
+        ephor__former_incident__init(pointers[i] = &messages[i]);
+        messages[i].object = borrow(receiver->formers[i].object);
+        messages[i].incident = receiver->formers[i].incident;
+    }
+    message->n_former_incidents = count;
     return true;
 }
 
@@ -102,7 +122,7 @@ static bool add_receivers(const struct notifications *notifications, Ephor__Snap
         to->moves_index = from->moves_index;
         to->trouble = borrow(from->trouble);
         to->sender = borrow(from->sender);
-        if (!add_problems(from, to))
+        if (!add_problems(from, to) || !add_formers(from, to))
             return false;
     }
     return true;
@@ -116,8 +136,10 @@ bool notifications_to_snapshot(const struct notifications *notifications, Ephor_
 
 void notifications_free_snapshot(Ephor__Snapshot *snapshot)
 {
-    for (size_t i = 0; i < snapshot->n_told; i++)
+    for (size_t i = 0; i < snapshot->n_told; i++) {
         free(snapshot->told[i]->problems);
+        free(snapshot->told[i]->former_incidents);
+    }
     free(snapshot->told);
     free(snapshot->silences);
     snapshot->told = NULL;
@@ -156,12 +178,30 @@ static bool read_problem(const Ephor__NotifiedProblem *from, struct notified_pro
                                     .critical_wall_ms = from->critical_wall_ms,
                                     .news_ms = from->news_ms,
                                     .items = {from->failing_items, from->critical_items},
-                                    .impact = (enum impact)from->impact,
+                                    .target = (enum notified_target)from->impact,
+                                    .eased = (enum state)from->eased,
+                                    .is_missed = from->missed,
+                                    .is_acknowledged = from->acknowledged,
                                     .is_view_only = from->view_only};
-    return from->impact <= IMPACT_OUTAGE && text_copy(to->name, sizeof(to->name), from->name) &&
+    return from->impact <= TARGET_FAILS && (unsigned)from->eased <= STATE_UNKNOWN &&
+           text_copy(to->name, sizeof(to->name), from->name) &&
            text_copy(to->text, sizeof(to->text), from->text) &&
            from->state != EPHOR__STATE__STATE_OK && (unsigned)from->state <= STATE_UNKNOWN &&
            text_copy(to->object, sizeof(to->object), from->object);
+}
+
+static bool read_formers(const Ephor__NotifiedReceiver *from, struct notified_receiver *to)
+{
+    if (from->n_former_incidents > FORMER_INCIDENTS_MAX)
+        return false;
+    to->formers = calloc(from->n_former_incidents + 1, sizeof(to->formers[0]));
+    for (size_t i = 0; to->formers != NULL && i < from->n_former_incidents; i++) {
+        struct former_incident *former = &to->formers[to->former_count++];
+        former->incident = from->former_incidents[i]->incident;
+        if (!text_copy(former->object, sizeof(former->object), from->former_incidents[i]->object))
+            return false;
+    }
+    return to->formers != NULL;
 }
 
 static bool read_receiver(const Ephor__NotifiedReceiver *from, struct notified_receiver *to)
@@ -181,7 +221,7 @@ static bool read_receiver(const Ephor__NotifiedReceiver *from, struct notified_r
             (i > 0 && strcmp(problem[-1].object, problem->object) >= 0))
             return false;
     }
-    return to->problems != NULL;
+    return to->problems != NULL && read_formers(from, to);
 }
 
 static bool restore(struct notifications *notifications, const Ephor__Snapshot *snapshot)

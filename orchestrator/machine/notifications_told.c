@@ -25,7 +25,7 @@ enum { TOLD_BUCKETS = 8192 };
 struct told_bucket {
     struct told_entry {
         uint32_t hash, receiver;
-    } *entries;
+    } * entries;
     uint32_t count;
 };
 
@@ -90,11 +90,17 @@ void notifications_index_told(struct notifications *notifications)
     }
 }
 
+static void close_receiver(struct notified_receiver *receiver)
+{
+    free(receiver->problems);
+    free(receiver->formers);
+}
+
 void notifications_close_told(struct notifications *notifications)
 {
     index_close(notifications);
     for (uint32_t i = 0; i < notifications->receiver_count; i++)
-        free(notifications->receivers[i].problems);
+        close_receiver(&notifications->receivers[i]);
     free(notifications->receivers);
 }
 
@@ -271,8 +277,8 @@ static void note_details(struct notified_problem *told, const Ephor__NotifiedIte
     bool is_news = details->news_ms > told->news_ms;
     if (is_news)
         told->news_ms = details->news_ms;
-    if (details->impact == IMPACT_SERVES || details->impact == IMPACT_OUTAGE)
-        told->impact = (enum impact)details->impact;
+    if (details->impact == TARGET_SERVES || details->impact == TARGET_FAILS)
+        told->target = (enum notified_target)details->impact;
     told->is_view_only = details->view_only;
     if (!is_news && !is_worse((enum state)item->state, told->state))
         return;
@@ -284,46 +290,62 @@ static void note_details(struct notified_problem *told, const Ephor__NotifiedIte
     told->is_consequence = details->consequence;
 }
 
-static void note(struct batch *batch, const Ephor__NotifiedItem *item, uint64_t incident)
+static void note_eased(const struct batch *batch, struct notified_problem *told, enum state state)
 {
-    const struct notified_receiver *receiver = batch->receiver;
-    struct notified_problem *told = find_problem(receiver, item->object);
-    if (told == NULL)
+    if (batch->rules >= RULES_PROBLEMS)
+        told->eased = is_worse(told->state, state) ? state : STATE_OK;
+}
+
+static void note_lasting(struct batch *batch, struct notified_problem *told,
+                         const Ephor__NotifiedItem *item, const Ephor__Notification *m,
+                         int64_t wall_ms)
+{
+    if (told->state == STATE_OK && !batch_add(batch, item->object))
+        return;
+    if (told->state == STATE_OK || told->is_missed) {
+        *told = (struct notified_problem){.incident = m->incident != 0 ? m->incident : m->number,
+                                          .first_wall_ms = wall_ms,
+                                          .is_missed = m->missed};
+        text_copy(told->object, sizeof(told->object), item->object);
+    }
+    note_details(told, item);
+    if (told->target != TARGET_UNRECORDED && told->critical_wall_ms == 0)
+        told->critical_wall_ms = told->state == STATE_CRITICAL ? told->last_wall_ms : wall_ms;
+    told->times++;
+    told->last_wall_ms = wall_ms;
+    told->is_acknowledged = false;
+    if (is_worse((enum state)item->state, told->state))
+        told->state = (enum state)item->state;
+    note_eased(batch, told, (enum state)item->state);
+}
+
+static void note(struct batch *batch, const Ephor__NotifiedItem *item, const Ephor__Notification *m,
+                 int64_t wall_ms)
+{
+    struct notified_problem *told = find_problem(batch->receiver, item->object);
+    if (told == NULL || (m->missed && told->state != STATE_OK))
         return;
     if (item->state == EPHOR__STATE__STATE_OK || (unsigned)item->state > STATE_UNKNOWN) {
         if (told->state != STATE_OK)
             batch_remove(batch, told);
-        return;
-    }
-    if (item->details != NULL && item->details->only_items) {
+    } else if (m->acknowledges) {
+        told->is_acknowledged = true;
+    } else if (item->details != NULL && item->details->only_items) {
         note_tally(told, item->details);
-        return;
+        note_eased(batch, told, (enum state)item->state);
+    } else {
+        note_lasting(batch, told, item, m, wall_ms);
     }
-    if (told->state == STATE_OK) {
-        if (!batch_add(batch, item->object))
-            return;
-        *told = (struct notified_problem){.incident = incident,
-                                          .first_wall_ms = receiver->last_wall_ms};
-        text_copy(told->object, sizeof(told->object), item->object);
-    }
-    note_details(told, item);
-    if (told->impact != IMPACT_UNRECORDED && told->critical_wall_ms == 0)
-        told->critical_wall_ms =
-            told->state == STATE_CRITICAL ? told->last_wall_ms : receiver->last_wall_ms;
-    told->times++;
-    told->last_wall_ms = receiver->last_wall_ms;
-    if (is_worse((enum state)item->state, told->state))
-        told->state = (enum state)item->state;
 }
 
-static void note_items(struct batch *batch, const Ephor__Notification *m)
+static void note_items(struct batch *batch, const Ephor__Notification *m, int64_t wall_ms)
 {
     const char **keys = (const char **)resize(NULL, m->n_items, sizeof(*keys));
     for (size_t i = 0; i < m->n_items; i++)
         keys[i] = m->items[i]->object;
     batch_begin(batch, keys, m->n_items);
     for (size_t i = 0; i < m->n_items; i++)
-        note(batch, m->items[i], m->incident != 0 ? m->incident : m->number);
+        note(batch, m->items[i], m, wall_ms);
     batch_end(batch);
 }
 
@@ -383,12 +405,20 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
         text_copy(receiver->trouble, sizeof(receiver->trouble), m->trouble);
         return;
     }
-    if (m->number <= receiver->number)
+    bool is_newer = m->missed || m->reassigns || m->closes_former || m->acknowledges;
+    if (m->number <= receiver->number || (is_newer && rules < RULES_PROBLEMS))
+        return;
+    if (m->reassigns && !m->missed)
+        notified_reassign(receiver, m);
+    note_items(&(struct batch){notifications, receiver, rules, 0}, m, wall_ms);
+    if (m->missed)
         return;
     receiver->number = m->number;
-    receiver->last_wall_ms = wall_ms;
     receiver->trouble[0] = receiver->sender[0] = '\0';
-    note_items(&(struct batch){notifications, receiver, rules, 0}, m);
+    if (m->closes_former) /* The recovery that people read follows at once. */
+        notified_close_former(receiver, m->incident);
+    else
+        receiver->last_wall_ms = wall_ms;
     if (m->moves_index != 0) {
         receiver->moves_index = m->moves_index;
         journal_add(effects, SEVERITY_INFO, EVENT_NOTICE, receiver->name, "was notified of moves");
@@ -448,7 +478,7 @@ void notifications_adopt(struct notifications *notifications, const Ephor__Polic
         if (receiver != NULL)
             notifications->receivers[kept++] = notifications->receivers[i];
         else
-            free(notifications->receivers[i].problems);
+            close_receiver(&notifications->receivers[i]);
     }
     if (kept == notifications->receiver_count)
         return;

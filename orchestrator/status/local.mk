@@ -43,7 +43,10 @@ libstatus_a_SOURCES = \
 	orchestrator/status/view/login_problems.c \
 	orchestrator/status/view/provider_problems.c \
 	orchestrator/status/view/own_problems.c \
-	orchestrator/status/view/problem_handling.c \
+	orchestrator/status/problems/course.c orchestrator/status/problems/course.h \
+	orchestrator/status/problems/ending.c orchestrator/status/problems/ending.h \
+	orchestrator/status/problems/handling.c \
+	orchestrator/status/passive/waits.c orchestrator/status/passive/waits.h \
 	orchestrator/status/view/problem_causes.c \
 	orchestrator/status/view/problem_links.c orchestrator/status/view/problem_links.h \
 	orchestrator/status/view/problem_certificates.c orchestrator/status/view/problem_outages.c \
@@ -171,7 +174,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notice_text.c orchestrator/status/notify/notice_text.h \
 	orchestrator/status/notify/notifier.c orchestrator/status/notify/notifier.h \
 	orchestrator/status/notify/notifier_records.c orchestrator/status/notify/notifier_records.h \
-	orchestrator/status/notify/notifier_state.h \
+	orchestrator/status/notify/notifier_state.h orchestrator/status/notify/notifier_attempts.c \
 	orchestrator/status/notify/couriers.c orchestrator/status/notify/couriers.h \
 	orchestrator/status/notify/notify_selection.c orchestrator/status/notify/notify_selection.h \
 	orchestrator/status/notify/notify_problems.c orchestrator/status/notify/notify_problems.h \
@@ -180,6 +183,9 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notify_recheck.c orchestrator/status/notify/notify_recheck.h \
 	orchestrator/status/notify/notify_audience.c orchestrator/status/notify/notify_audience.h \
 	orchestrator/status/notify/notify_rules.c orchestrator/status/notify/notify_rules.h \
+	orchestrator/status/notify/notify_next.c orchestrator/status/notify/notify_look.h \
+	orchestrator/status/notify/notify_incidents.c \
+	orchestrator/status/notify/notify_changes.c orchestrator/status/notify/notify_changes.h \
 	orchestrator/status/notify/source_audience.c orchestrator/status/notify/source_audience.h \
 	orchestrator/status/pages/chart_scale.c orchestrator/status/pages/chart_scale.h \
 	orchestrator/status/pages/chart_svg.c orchestrator/status/pages/chart_svg.h \

@@ -48,6 +48,20 @@ struct delivery *__wrap_delivery_new(struct loop *loop, delivery_cb *done, void 
     return __real_delivery_new(loop, done, data);
 }
 
+static void follow_incident(struct inbox *inbox, const struct notice *notice)
+{
+    int i = 0;
+    while (i < inbox->open_count && strcmp(inbox->open[i], notice->incident) != 0)
+        i++;
+    if (i < inbox->open_count && notice->kind == NOTICE_RECOVERY) {
+        memmove(inbox->open[i], inbox->open[--inbox->open_count], NOTICE_KEY_SIZE);
+    } else if (i == inbox->open_count && notice->kind != NOTICE_RECOVERY) {
+        ck_assert_int_lt(i, COUNT_OF(inbox->open));
+        text_copy(inbox->open[inbox->open_count++], NOTICE_KEY_SIZE, notice->incident);
+        inbox->pages++;
+    }
+}
+
 bool __wrap_delivery_start(struct delivery *delivery, const Ephor__Receiver *receiver,
                            const struct notice *notice, uint64_t number)
 {
@@ -66,6 +80,10 @@ bool __wrap_delivery_start(struct delivery *delivery, const Ephor__Receiver *rec
     notice_word(notice, NULL, "details", &details);
     text_copy(inbox->details, sizeof(inbox->details), buf_string(&details));
     buf_close(&details);
+    if (notice->kind == NOTICE_PROBLEM)
+        text_format(inbox->news, sizeof(inbox->news), "%s\n%s", inbox->title, inbox->details);
+    inbox->acknowledgements += notice->kind == NOTICE_ACKNOWLEDGEMENT;
+    follow_incident(inbox, notice);
     return true;
 }
 
@@ -153,6 +171,15 @@ void pass_seconds(int seconds)
         deliver(&boss);
         commit();
     }
+}
+
+void replace_notifier(void)
+{
+    notifier_free(notifier);
+    notifier = NULL;
+    restore_from_snapshot();
+    notifier = notifier_new(idle_loop, &play.feed, NULL, NULL);
+    notifier_set_link_key(notifier, &key);
 }
 
 void restore_from_snapshot(void)

@@ -19,7 +19,11 @@ struct inbox {
     int problems, recoveries, attempts;
     bool is_broken;
     char title[TITLE_SIZE], details[2048], link[384]; /* of the last message */
-    uint64_t delivery;                                /* It is on its way, unless this is 0. */
+    char news[2048];             /* the title and details of the last message about a new problem */
+    int acknowledgements, pages; /* A page is a message whose incident was not open. */
+    int open_count;
+    char open[16][NOTICE_KEY_SIZE];
+    uint64_t delivery; /* It is on its way, unless this is 0. */
 };
 
 extern struct play play;
@@ -32,6 +36,7 @@ void on_call_end(void);
 
 void pass_seconds(int seconds);
 void restore_from_snapshot(void);
+void replace_notifier(void); /* Only the snapshot remains, as for a new leader. */
 void confirm_link(const struct inbox *inbox);
 
 /* Returns whether the log has accepted it. */

@@ -2,7 +2,8 @@
  * receivers are played; state machine, views and notification rules are the product's.
  *
  *   site_plan.c   what a seed chooses      site_play.c   what happens, second by second
- *   site_rules.c  what has to be true      problems.c    the program */
+ *   site_rules.c  what has to be true      site_people.c what people must have received
+ *   problems.c    the program */
 #ifndef TESTS_PROBLEMS_SITE_H
 #define TESTS_PROBLEMS_SITE_H
 
@@ -43,6 +44,22 @@ struct fault {
     bool is_acknowledged; /* an operator acknowledges each new cause that appears meanwhile */
 };
 
+/* Half of the seeds have some of these. A time of 0 means never. */
+struct operations {
+    int64_t first_restart_s, restart_period_s; /* of all controllers */
+    int64_t reload_s;                          /* It changes nothing that has a problem. */
+    int64_t rename_s;
+    int32_t renamed; /* a service */
+    int64_t downtime_s, downtime_end_s;
+    int32_t planned_service, planned_node; /* One of them is NONE. */
+};
+
+struct site_outage {              /* of a service, as its clients see it */
+    int64_t since_s;              /* 0: It is usable. */
+    int64_t usable_s, unusable_s; /* when it last was so */
+    int64_t excused_s;            /* when people last had a reason not to hear of it */
+};
+
 struct site_job { /* a check on one controller */
     struct damping opinion;
     int64_t due_s;
@@ -77,6 +94,8 @@ struct site_inbox {
     struct incident incidents[SITE_INCIDENTS];
     uint32_t count;
     bool is_concerned; /* by a fault, as the world shows it */
+    int64_t paged_s;   /* when it last got an incident that was not open */
+    int64_t told_s;    /* when it last got any problem */
 };
 
 struct site {
@@ -101,6 +120,7 @@ struct site {
     uint32_t fault_count;
     bool acknowledges_warnings;
     int64_t end_s;
+    struct operations operations;
     /* the play */
     struct feed *feed;
     int64_t now_s, changed_s;            /* the latest fault or repair */
@@ -110,6 +130,8 @@ struct site {
     struct notify_problems before;
     struct site_inbox inboxes[SITE_RECEIVERS];
     bool has_acknowledged_fault;
+    int64_t restarted_s, acknowledged_s;
+    struct site_outage outages[SITE_SERVICES];
 };
 
 void site_plan(struct site *site);
@@ -125,6 +147,14 @@ void site_check_view(struct site *site, const struct view *view);
 void site_check_message(struct site *site, enum site_receiver to, const struct notify_due *due,
                         const struct notice *notice);
 void site_check_end(struct site *site);
+void site_check_heard(struct site *site); /* each second */
+void site_check_truth(struct site *site, enum site_receiver to, const struct notice *notice);
+
+/* Operators have planned work, or have given a problem another name. */
+static inline bool site_is_interfered(const struct site *site)
+{
+    return site->operations.downtime_s != 0 || site->operations.rename_s != 0;
+}
 
 void site_trace(const struct site *site, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -189,6 +189,49 @@ static void add_faults(struct site *site)
     }
 }
 
+static int64_t any_time_s(struct site *site)
+{
+    return OLD_S + below(site, (size_t)(site->end_s - OLD_S - 2 * (int64_t)CALM_S));
+}
+
+/* These have their own random numbers, so that a seed keeps its installation and its faults. */
+static void add_operations(struct site *site)
+{
+    struct sim_random of_plan = site->random;
+    struct operations *o = &site->operations;
+    site->random.state = sim_mix(~site->seed);
+    site->receiver[TO_PAGER].kind = EPHOR__RECEIVER_KIND__WEBHOOK;
+    site->receiver[TO_PAGER].template_ = TEXT("pagerduty");
+    bool is_busy = chance(site, 50);
+    if (is_busy && site->fault_count > 1 && chance(site, 50)) { /* The first one is old by then. */
+        struct fault *late = &site->faults[1];
+        late->begin_s += 200;
+        late->end_s += 200;
+        site->faults[0].end_s = late->end_s;
+        site->end_s += 400;
+    }
+    if (is_busy && chance(site, 50)) {
+        o->first_restart_s = any_time_s(site);
+        o->restart_period_s = chance(site, 50) ? 100 + below(site, 100) : site->end_s;
+    }
+    if (is_busy && chance(site, 30))
+        o->reload_s = any_time_s(site);
+    o->renamed = (int32_t)below(site, site->policy.n_services);
+    if (is_busy && chance(site, 25))
+        o->rename_s = any_time_s(site);
+    if (is_busy && chance(site, 35)) {
+        bool is_of_node = chance(site, 60);
+        o->downtime_s = any_time_s(site);
+        o->downtime_end_s = o->downtime_s + 60 + below(site, 400);
+        o->planned_node = is_of_node ? (int32_t)below(site, site->policy.n_nodes) : NONE;
+        o->planned_service = is_of_node ? NONE : (int32_t)below(site, site->policy.n_services);
+    }
+    for (size_t i = 0; i < site->policy.n_vips; i++)
+        if ((int32_t)site->vip[i].service == o->renamed) /* That would also move the address. */
+            o->rename_s = 0;
+    site->random = of_plan;
+}
+
 void site_plan(struct site *site)
 {
     Ephor__Policy *policy = &site->policy;
@@ -210,4 +253,5 @@ void site_plan(struct site *site)
     add_receivers(site);
     add_warnings(site);
     add_faults(site);
+    add_operations(site);
 }

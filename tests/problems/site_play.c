@@ -4,6 +4,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/diagnosis/outage.h"
+#include "orchestrator/status/notify/notify_changes.h"
+#include "orchestrator/status/problems/course.h"
 #include "orchestrator/sys/results.h"
 #include "tests/problems/site.h"
 
@@ -12,6 +14,7 @@
 
 #define TEXT(literal) ((char *)(uintptr_t)(literal))
 enum { RETRY_S = 3, LEASE_S = 3, LOGIN_S = 4, LOOK_ANYWAY_S = 10, ROWS_MAX = 64, ORDERS_MAX = 8 };
+enum { SETTLE_MS = 3000 };
 
 /* ---------------------------------------------------------------- the world */
 
@@ -167,7 +170,9 @@ static void adopt_policy(struct site *site)
     adopted.policy.data = malloc(adopted.policy.len);
     PRE(adopted.policy.data != NULL);
     ephor__policy__pack(&site->policy, adopted.policy.data);
-    adopted.digest = TEXT("d1");
+    char digest[32];
+    text_format(digest, sizeof(digest), "d%llu", (unsigned long long)site->feed->machine.index);
+    adopted.digest = digest;
     APPLY(site, POLICY, policy, &adopted);
     free(adopted.policy.data);
 }
@@ -194,7 +199,7 @@ static void gather_controllers(struct site *site)
         Ephor__Presence presence = EPHOR__PRESENCE__INIT;
         presence.controller = seat;
         presence.there = true;
-        presence.run = 1;
+        presence.run = (uint64_t)site->now_s;
         presence.rules = core_rules_max;
         APPLY(site, PRESENCE, presence, &presence);
     }
@@ -373,7 +378,7 @@ static void notify(struct site *site, const struct view *view, enum site_receive
     struct notice_item items[NOTICE_ITEMS_MAX];
     uint32_t places[4 * ROWS_MAX];
     const Ephor__Receiver *receiver = &site->receiver[to];
-    struct notify_due due = {.items = places};
+    struct notify_due due = {.items = places, .has_records = true};
     struct notify_time now = {.wall_ms = view->now_wall_ms};
     if (!notify_next(receiver,
                      notifications_receiver(&site->feed->machine.notifications, receiver->name),
@@ -392,11 +397,22 @@ static void notify(struct site *site, const struct view *view, enum site_receive
     ephor__notification__free_unpacked(told, NULL);
 }
 
+static void record_problems(struct site *site, const struct view *view)
+{
+    Ephor__Notification *changes = notify_changes_next(view, &site->before, &(uint32_t){0});
+    if (changes == NULL)
+        return;
+    APPLY(site, NOTIFICATION, notification, changes);
+    ephor__notification__free_unpacked(changes, NULL);
+}
+
 static bool is_time_to_acknowledge(struct site *site)
 {
-    for (uint32_t i = 0; i < site->fault_count; i++)
-        if (site->faults[i].is_acknowledged && site->now_s == site->faults[i].begin_s + CALM_S + 30)
+    for (struct fault *f = site->faults; f < site->faults + site->fault_count; f++) {
+        int64_t at_s = f->begin_s + CALM_S + 30;
+        if (f->is_acknowledged && site->now_s >= at_s && site->acknowledged_s < at_s)
             return site->has_acknowledged_fault = true;
+    }
     return site->acknowledges_warnings && site->now_s == OLD_S - 10;
 }
 
@@ -417,14 +433,101 @@ static void look(struct site *site)
     notify_problems_close(&site->before);
     site->before = problems;
     site_check_view(site, &view);
+    record_problems(site, &view);
     for (int to = 0; to < SITE_RECEIVERS && !acknowledges; to++)
         notify(site, &view, (enum site_receiver)to);
-    if (acknowledges)
+    if (acknowledges) {
         acknowledge(site, &view);
+        site->acknowledged_s = site->now_s;
+    }
     view_close(&view);
 }
 
+/* ---------------------------------------------------------------- operations */
+
+static void forget_results(struct site *site, int32_t service)
+{
+    for (struct site_check *c = site->probes; c < site->probes + site->policy.n_checks; c++)
+        if (service == NONE ||
+            (c->member != NONE && (int32_t)site->member[c->member].service == service))
+            for (uint32_t seat = 0; seat < site->seats; seat++)
+                c->jobs[seat] =
+                    (struct site_job){.due_s = site->now_s + sim_between(&site->random, 1, 10)};
+}
+
+/* Only the snapshot remains. */
+static void restart(struct site *site)
+{
+    struct machine *machine = &site->feed->machine;
+    struct errbuf e;
+    size_t size;
+    uint8_t *bytes = machine_snapshot(machine, &size);
+    site_trace(site, "RESTART");
+    int err = machine_restore(machine, machine->index, 1, bytes, size, &e);
+    PRE(err == ERR_OK);
+    free(bytes);
+    notify_problems_close(&site->before);
+    gather_controllers(site);
+    forget_results(site, NONE);
+    for (size_t i = 0; i < site->policy.n_nodes; i++)
+        site->hosts[i].reach = REACH_UNKNOWN;
+    site->restarted_s = site->now_s;
+}
+
+static void rename_service(struct site *site, int32_t service)
+{
+    site_trace(site, "RENAME %s", site->service[service].name);
+    site->service[service].name = TEXT("store");
+    for (size_t i = 0; i < site->policy.n_checks; i++) {
+        struct site_check *c = &site->probes[i];
+        if (c->member != NONE && (int32_t)site->member[c->member].service == service)
+            text_format(c->id, sizeof(c->id), "store/%s/%s", site->hosts[c->node].name,
+                        site->check[i].name);
+    }
+    adopt_policy(site);
+    forget_results(site, service);
+    site->changed_s = site->now_s;
+}
+
+static void plan_downtime(struct site *site)
+{
+    const struct operations *o = &site->operations;
+    Ephor__SilenceRequest silence = EPHOR__SILENCE_REQUEST__INIT;
+    silence.kind = EPHOR__SILENCE_KIND__DOWNTIME;
+    silence.object = o->planned_node != NONE ? site->hosts[o->planned_node].name
+                                             : site->service[o->planned_service].name;
+    silence.author = TEXT("root");
+    silence.for_ms = (o->downtime_end_s - o->downtime_s) * SECOND;
+    APPLY(site, SILENCE_REQUEST, silence_request, &silence);
+}
+
+static void operate(struct site *site)
+{
+    const struct operations *o = &site->operations;
+    if (o->first_restart_s != 0 && site->now_s >= o->first_restart_s &&
+        site->now_s < site->end_s - CALM_S &&
+        (site->now_s - o->first_restart_s) % o->restart_period_s == 0)
+        restart(site);
+    if (site->now_s == o->reload_s) {
+        site_trace(site, "RELOAD");
+        site->receiver[TO_BOSS].timeout_ms = SECOND;
+        adopt_policy(site);
+    }
+    if (site->now_s == o->rename_s)
+        rename_service(site, o->renamed);
+    if (site->now_s == o->downtime_s)
+        plan_downtime(site);
+}
+
 /* ---------------------------------------------------------------- all */
+
+/* As the notifier of a new leader does. */
+static bool has_settled(const struct site *site)
+{
+    int64_t led_ms = (site->now_s - site->restarted_s) * SECOND;
+    return led_ms >= RESULTS_WAIT_MS || site->before.list != NULL ||
+           (led_ms >= SETTLE_MS && !courses_await_results(&site->feed->machine));
+}
 
 static void note_faults(struct site *site)
 {
@@ -446,11 +549,14 @@ void site_play(struct site *site)
     gather_controllers(site);
     for (; site->now_s <= site->end_s && !site->is_broken; site->now_s++) {
         note_faults(site);
+        operate(site);
+        site_check_heard(site); /* The checks may find it usable before a move begins. */
         keep_sessions(site);
         for (uint32_t seat = 0; seat < site->seats; seat++)
             run_checks(site, seat);
         follow_orders(site);
-        if (site->now_s >= AFTER_S)
+        site_check_heard(site);
+        if (site->now_s >= AFTER_S && has_settled(site))
             look(site);
     }
     site_check_end(site);

@@ -20,7 +20,7 @@
 
 static bool is_calm(const struct site *site)
 {
-    return site->now_s >= site->changed_s + CALM_S;
+    return site->now_s >= site->changed_s + CALM_S && site->now_s >= site->restarted_s + AFTER_S;
 }
 
 static bool is_old_warning(const struct problem *problem)
@@ -119,10 +119,10 @@ static void check_silence(struct site *site, const struct problem *row)
     const struct finding *f = row->finding;
     const struct fault *fault = &site->faults[0];
     if (row->state == STATE_CRITICAL && f->link != LINK_IMPLIED && is_calm(site) &&
-        !site->has_acknowledged_fault && finding_is_handled(f))
+        !site->has_acknowledged_fault && f->quiet != QUIET_DOWNTIME && finding_is_handled(f))
         site_break(site, "COVERED", "%s is handled: %s", row->object, row->text);
-    if (site->fault_count == 1 && fault->is_acknowledged && site->now_s >= fault->end_s &&
-        row->state == STATE_CRITICAL && !finding_is_handled(f))
+    if (site->fault_count == 1 && !site_is_interfered(site) && fault->is_acknowledged &&
+        site->now_s >= fault->end_s && row->state == STATE_CRITICAL && !finding_is_handled(f))
         site_break(site, "REPAIRED", "%s is new: %s", row->object, row->text);
 }
 
@@ -180,7 +180,7 @@ static void check_news(struct site *site, enum site_receiver to, const struct no
         (item->since_wall_ms < begin_ms ||
          (is_new && notice->wall_ms < begin_ms + site->receiver[to].after_ms)))
         site_break(site, "AFTER", "%s: %s", site->receiver[to].name, title);
-    if (site->fault_count > 1)
+    if (site->fault_count > 1 || site_is_interfered(site))
         return;
     /* A standby whose slow check is still failing may join the open incident as a warning. */
     if (site->now_s > fault->end_s + AFTER_S / 2 &&
@@ -210,7 +210,12 @@ void site_check_message(struct site *site, enum site_receiver to, const struct n
                (unsigned long long)due->incident, title);
     if (site->is_traced)
         trace_details(site, notice);
+    if (notice->kind == NOTICE_PROBLEM)
+        site->inboxes[to].told_s = site->now_s;
+    if (notice->kind == NOTICE_PROBLEM && !incident->is_open)
+        site->inboxes[to].paged_s = site->now_s;
     incident->is_open = notice->kind != NOTICE_RECOVERY;
+    site_check_truth(site, to, notice);
     if (notice->kind == NOTICE_PROBLEM && site->now_s >= site->faults[0].begin_s)
         check_news(site, to, notice, title);
 }
@@ -234,12 +239,14 @@ void site_check_end(struct site *site)
         for (const struct incident *i = inbox->incidents; i < inbox->incidents + inbox->count;
              i++) {
             opened += !i->is_old;
-            if (i->is_open != i->is_old)
+            /* A downtime delays an old warning, and another name reports it again. */
+            bool may_differ = site_is_interfered(site) && (to == TO_ALL || to == TO_TEAM);
+            if (i->is_open != i->is_old && !may_differ)
                 site_break(site, "CLOSED", "%s: incident %llu is %s", name,
                            (unsigned long long)i->number, i->is_open ? "open" : "closed");
         }
         bool is_missed = opened == 0 && inbox->is_concerned && !fills_old_disk(site);
-        if (site->fault_count == 1 && (opened > 1 || is_missed))
+        if (site->fault_count == 1 && !site_is_interfered(site) && (opened > 1 || is_missed))
             site_break(site, "ONE", "%s has %u incidents", name, opened);
     }
 }

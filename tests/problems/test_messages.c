@@ -69,8 +69,8 @@ TEST(repeated_crashes_name_the_check_the_restarts_and_the_move, .rows = 2)
         for (int second = 0; second < 20; second++)
             follow_orders();
     }
-    ASSERT_CONTAINS(pager.title, _i == 0 ? "no standby is ready" : "web on n1");
-    ASSERT_CONTAINS(pager.details, _i == 0 ? "web/n1/http was last" : "http fails");
+    ASSERT_CONTAINS(pager.news, _i == 0 ? "no standby is ready" : "] web on n1");
+    ASSERT_CONTAINS(pager.news, _i == 0 ? "web/n1/http was last" : "http fails");
     ASSERT_CONTAINS(pager.details,
                     "What Ephor did: restarted web on n1 3 times; moved web from n1 to n2\n");
     ASSERT_CONTAINS(pager.details, "\nFor clients: web is up on n2.\n");
@@ -92,10 +92,11 @@ TEST(actions_before_a_problem_are_left_out)
 }
 
 /* A receiver of warnings is owed the message about its own failure, and so needs no probe. */
-TEST(a_repaired_receiver_is_no_problem_any_more)
+TEST(a_repaired_receiver_is_no_problem_any_more, .rows = 2)
 {
     on_call_policy()->receivers[0]->severity = EPHOR__STATE__STATE_CRITICAL;
     on_call_begin();
+    played_core()->rules = _i == 0 ? RULES_PROBLEMS - 1 : RULES_PROBLEMS;
     pager.is_broken = true;
     report_expiry(WEB_ON_N2);
     pass_seconds(40);
@@ -106,7 +107,8 @@ TEST(a_repaired_receiver_is_no_problem_any_more)
     pager.is_broken = false;
     pass_seconds(2 * ESCALATION_S);
     ASSERT_CONTAINS(boss.title, "[OK] receiver pager");
-    ASSERT_CONTAINS(pager.details, "it has missed messages");
+    ASSERT_CONTAINS(pager.details, _i == 0 ? "it has missed messages"
+                                           : "expires in 2 days\"; the message about it could not");
     ck_assert_int_eq(pager.problems, 0);
     ck_assert_int_eq(pager.recoveries, 1);
 }

@@ -33,10 +33,11 @@ static uint32_t sent_count;
 static bool is_n2_over; /* somebody was told that web on n2 is well */
 static delivery_cb *done;
 static void *done_data;
-static Ephor__Fact *proposed; /* the last one, but for those that say who sends */
-static bool takes_senders;    /* these are in the log at once */
-static const char *refusal;   /* of one of ops */
-static uint32_t answered;     /* HTTP status */
+static Ephor__Fact *proposed;  /* the last one, but for those that say who sends */
+static bool takes_senders;     /* these are in the log at once */
+static const char *refusal;    /* of one of ops */
+static int64_t asked_pause_ms; /* by Retry-After */
+static uint32_t answered;      /* HTTP status */
 static char answer[ERR_TEXT_SIZE];
 
 /* ---------------------------------------------------------------- the played parts */
@@ -125,6 +126,12 @@ const char *delivery_refusal(const struct delivery *delivery, const char *receiv
 {
     (void)delivery;
     return strcmp(receiver, "ops") == 0 ? refusal : "";
+}
+
+int64_t delivery_asked_pause_ms(const struct delivery *delivery)
+{
+    (void)delivery;
+    return asked_pause_ms;
 }
 
 bool delivery_start(struct delivery *delivery, const Ephor__Receiver *receiver,
@@ -509,6 +516,19 @@ TEST(a_sick_member_that_becomes_active_is_not_well)
     ck_assert(is_n2_over);
 }
 
+TEST(a_pause_that_the_receiver_asks_for_is_kept)
+{
+    tell_problem();
+    asked_pause_ms = 45000;
+    arrive(ERR_DENIED);
+    asked_pause_ms = 0;
+    pass(44);
+    ck_assert_uint_eq(sent_count, 1);
+    pass(3);
+    ck_assert_uint_eq(sent_count, 2);
+    ck_assert_str_eq(ops()->trouble, "");
+}
+
 TEST(nobody_else_tells)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
@@ -744,7 +764,7 @@ static void acknowledge(const char *object)
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     m.object = (char *)(uintptr_t)object;
-    m.author = (char *)(uintptr_t)"root";
+    m.author = (char *)(uintptr_t) "root";
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
     fact.silence_request = &m;
     play_fact(&play, &fact);

@@ -25,7 +25,7 @@ static int64_t now_ms;
 static void setup(void)
 {
     ephor__receiver__init(&ops);
-    ops.name = (char *)(uintptr_t)"ops";
+    ops.name = (char *)(uintptr_t) "ops";
     ops.severity = EPHOR__STATE__STATE_WARNING;
     ops.after_ms = ops.group_wait_ms = 30 * SECOND;
     ops.repeat_ms = 4 * HOUR;
@@ -54,12 +54,12 @@ static struct notify_problem *problem(const char *object)
 static struct notify_problem *becomes(const char *object, enum state state)
 {
     struct notify_problem *p = problem(object);
-    if (p->since_wall_ms != 0 && p->state != STATE_OK && state_is_worse(state, p->state))
-        p->worse_wall_ms = now_ms;
+    if (p->course.since_wall_ms != 0 && p->state != STATE_OK && state_is_worse(state, p->state))
+        p->course.worse_wall_ms = now_ms;
     if (state_is_worse(p->state, state))
-        p->better_wall_ms = now_ms;
-    if (p->since_wall_ms == 0 || (p->state == STATE_OK) != (state == STATE_OK))
-        p->since_wall_ms = now_ms;
+        p->course.better_wall_ms = now_ms;
+    if (p->course.since_wall_ms == 0 || (p->state == STATE_OK) != (state == STATE_OK))
+        p->course.since_wall_ms = p->course.ended_wall_ms = now_ms;
     p->state = state;
     return p;
 }
@@ -347,7 +347,7 @@ TEST(what_outlasts_its_acknowledgement_is_told_once_more)
     ops.repeat_ms = 0;
     told("web", STATE_CRITICAL);
     now_ms += HOUR;
-    problem("web")->unacked_wall_ms = now_ms;
+    problem("web")->course.unacked_wall_ms = now_ms;
     ck_assert_str_eq(next(), "reminder web");
     now_ms += HOUR;
     quiet();
@@ -519,7 +519,7 @@ TEST(outside_its_hours_nobody_is_told)
 TEST(only_what_is_bad_enough_and_selected_is_told)
 {
     uint32_t services[] = {3, 5};
-    char *select[] = {(char *)(uintptr_t)"team=web"};
+    char *select[] = {(char *)(uintptr_t) "team=web"};
     ops.severity = EPHOR__STATE__STATE_CRITICAL;
     becomes("a", STATE_WARNING);
     becomes("b", STATE_UNKNOWN);

@@ -102,11 +102,15 @@ bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, 
 static bool is_lost(struct look *l)
 {
     bool has_lease = l->s->vips != NONE || role_lease_of(l->core, l->s) != NULL;
-    return (address_loss_is_certain(l->core, l->service, l->trace, l->d) ||
-            (reasons_is_silent(l->core, l->s->active, has_lease, l->d) &&
-             look_find_other(l) != NONE)) &&
-           look_fail_over(l, has_lease ? _("its addresses expired with their leases")
-                                       : _("its node is down"));
+    char why[TEXT_SIZE];
+    if (!address_loss_is_certain(l->core, l->service, l->trace, l->d) &&
+        (!reasons_is_silent(l->core, l->s->active, has_lease, l->d) || look_find_other(l) == NONE))
+        return false;
+    text_format(why, sizeof(why),
+                look_node(l)->is_silent ? _("%s has lost power or its network")
+                                        : _("%s has lost power, its network or SSH"),
+                look_node(l)->name);
+    return look_fail_over(l, why);
 }
 
 static bool is_redefined(struct look *l)

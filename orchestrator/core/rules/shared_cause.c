@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -127,8 +128,8 @@ bool shared_cause_is_unrelated(const struct core *core, int32_t service, struct 
         check_vote(core_check(core, check)) != STATE_CRITICAL)
         return false;
     bool refuses = survey_views(core, check).by_cause[CAUSE_REFUSED] != 0;
-    return core_check(core, check)->since_ms >=
-           other->state_since_ms + (refuses ? EXIT_MS : ALIKE_MS);
+    return onset_of_check(core, core_check(core, check)) >=
+           onset_of_service(core, other) + (refuses ? EXIT_MS : ALIKE_MS);
 }
 
 static enum rule find_cause(const struct core *core, int32_t member)

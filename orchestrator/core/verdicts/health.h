@@ -48,6 +48,12 @@ bool health_judge_silence(const struct core *core, int32_t node);
  * answers pings does not count. */
 int32_t health_find_lost_check(const struct core *core, int32_t node);
 
+/* It had a verdict before all controllers restarted, and has had no result since. */
+static inline bool check_has_lost_result(const struct check *check)
+{
+    return !check->is_known && check->told != STATE_UNKNOWN;
+}
+
 /* Is there no sign of life, while results are missing? A restarted controller has forgotten its
  * opinions, which does not bring a node back. */
 bool health_awaits_results(const struct core *core, int32_t node);

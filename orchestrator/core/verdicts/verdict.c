@@ -127,7 +127,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     if (check->verdict != before || check->is_urgent != was_urgent) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
-        if (before == STATE_CRITICAL || check->verdict == STATE_CRITICAL)
+        if (before == STATE_CRITICAL || check->verdict == STATE_CRITICAL ||
+            (check->told == STATE_CRITICAL && check->is_known)) /* It recovered during a restart. */
             ask_siblings(core, check, effects);
     }
 }
@@ -446,7 +447,13 @@ uint32_t verdict_flaps(const struct core *core, const struct service *s, int64_t
 {
     if (s->active == NONE || service_settings(s)->flaps_max == 0)
         return 0;
-    const struct budget *falls = &core_member_more(core, core_member(core, s->active))->falls;
+    return verdict_count_flaps(core, s,
+                               &core_member_more(core, core_member(core, s->active))->falls, at_ms);
+}
+
+uint32_t verdict_count_flaps(const struct core *core, const struct service *s,
+                             const struct budget *falls, int64_t at_ms)
+{
     uint32_t count = falls->count == 0 ? 0
                                        : budget_used(falls, falls->at_ms[0],
                                                      (int64_t)service_settings(s)->flaps_window_ms);

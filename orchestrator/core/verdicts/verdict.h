@@ -35,6 +35,10 @@ enum { FLAPS_QUICK_DIVISOR = 10 };
  * that. More than half as many suffice while they are quick. */
 uint32_t verdict_flaps(const struct core *core, const struct service *service, int64_t at_ms);
 
+/* Does the same for a selection of those failures. */
+uint32_t verdict_count_flaps(const struct core *core, const struct service *s,
+                             const struct budget *falls, int64_t at_ms);
+
 /* Does anything about this service have to be worked by the actor (addresses, commands)? */
 static inline bool verdict_needs_reach(const struct core *core, const struct service *service)
 {

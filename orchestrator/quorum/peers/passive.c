@@ -1,5 +1,6 @@
 /* Results of passive checks, told to any controller, are for the checkers of all: each has its
- * opinion of them as of everything else. They cost the log nothing. */
+ * opinion of them as of everything else. Only a result that was long awaited costs an entry
+ * of the log (machine/passive_waits.h). */
 #include "orchestrator/quorum/peers/passive.h"
 
 #include "checks/passive_order.h"
@@ -17,6 +18,24 @@ void passive_give(struct quorum *q, const Ephor__PassiveResults *results)
         link_send(q->checkers[i].link, m, -1);
 }
 
+/* The leader would notice this some seconds later. A job that reports and then reboots the machine
+ * would be missed too early. */
+static void end_waits(struct quorum *q, const Ephor__PassiveResults *results)
+{
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    Ephor__PassiveWait list[PASSIVE_WAITS_OF_ENTRY], *pointers[PASSIVE_WAITS_OF_ENTRY];
+    m.waits = pointers;
+    for (size_t i = 0; i < results->n_results && m.n_waits < PASSIVE_WAITS_OF_ENTRY; i++) {
+        if (passive_waits_find(&q->machine.passive_waits, results->results[i]->check) == 0)
+            continue;
+        ephor__passive_wait__init(pointers[m.n_waits] = &list[m.n_waits]);
+        list[m.n_waits++].check = results->results[i]->check;
+    }
+    if (m.n_waits > 0)
+        proposals_add(q, PROPOSAL_FORWARDED, FACT_OF(NOTIFICATION, notification, &m), NULL, 0,
+                      NULL);
+}
+
 /* Who cannot be told now finds that it has heard nothing, and says so. */
 void passive_spread(struct quorum *q, const Ephor__PassiveResults *results)
 {
@@ -24,6 +43,7 @@ void passive_spread(struct quorum *q, const Ephor__PassiveResults *results)
     Ephor__Talk *talk =
         TALK_OF(PASSIVE_RESULTS, passive_results, (Ephor__PassiveResults *)(uintptr_t)results);
     passive_give(q, results);
+    end_waits(q, results);
     for (size_t i = 0; members != NULL && i < members->n_members; i++)
         if (members->members[i]->id != q->controller)
             cluster_talk(q, members->members[i]->id, talk);
@@ -34,14 +54,14 @@ static bool is_passive(Ephor__CheckKind kind)
     return kind == EPHOR__CHECK_KIND__PASSIVE;
 }
 
-/* The log does not know the age of a result. So an OK must not be one that expires, and no action
- * may depend on the check. */
+/* The log knows the age of a result only roughly, so no action may depend on the check. Earlier
+ * rules do not know it at all, and so an OK must not be one that expires. */
 static bool can_restore(const struct core *core, const struct check *check, uint32_t fresh_ms)
 {
     bool is_observed = check->scope == SCOPE_MEMBER &&
                        core_service(core, core_member(core, check->target)->service)->is_observed;
     return (is_observed || !check->failover) && check->told != STATE_UNKNOWN &&
-           (check->told != STATE_OK || fresh_ms == 0);
+           (check->told != STATE_OK || fresh_ms == 0 || core->rules >= RULES_PROBLEMS);
 }
 
 void passive_restore(struct quorum *q)
@@ -59,7 +79,7 @@ void passive_restore(struct quorum *q)
     for (size_t i = 0; checks != NULL && list != NULL && results.results != NULL && i < count;
          i++) {
         int32_t number = core_find_check(core, checks[i]->id);
-        if (number == NONE || !can_restore(core, core_check(core, number), checks[i]->fresh_ms))
+        if (number == NONE)
             continue;
         const struct check *check = core_check(core, number);
         const char *text = check->told == STATE_OK ? "" : core_check_more(core, check)->text;
@@ -68,7 +88,10 @@ void passive_restore(struct quorum *q)
         list[i].state = (Ephor__State)check->told;
         list[i].output = (char *)(uintptr_t)(text[0] != '\0' ? text : "(as before the restart)");
         list[i].time_s = PASSIVE_RESTORED_S;
-        results.results[results.n_results++] = &list[i];
+        list[i].received_wall_ms = passive_waits_find(&q->machine.passive_waits, checks[i]->id);
+        list[i].is_only_date = !can_restore(core, check, checks[i]->fresh_ms);
+        if (!list[i].is_only_date || list[i].received_wall_ms != 0)
+            results.results[results.n_results++] = &list[i];
     }
     if (results.n_results > 0)
         passive_give(q, &results);

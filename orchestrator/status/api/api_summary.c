@@ -3,6 +3,7 @@
 #include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/status/api/api.h"
 #include "orchestrator/status/notify/silence_note.h"
+#include "orchestrator/status/problems/course.h"
 #include "orchestrator/status/view/findings.h"
 
 #include <stdlib.h>
@@ -106,6 +107,7 @@ static void write_problem(struct jsonw *w, const struct view *view, const struct
     jsonw_text(w, "object", problem->object);
     jsonw_text(w, "text", problem->text);
     api_write_time(w, "since", problem->since_wall_ms);
+    jsonw_text(w, "impact", problem_impact_name(finding_impact(view, f)));
     jsonw_text(w, "check",
                f->check == NONE ? NULL
                                 : core_check_id(view->core, core_check(view->core, f->check)));

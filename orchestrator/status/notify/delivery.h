@@ -8,7 +8,7 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/sys/loop/loop.h"
 
-enum { NOTICE_KEY_SIZE = 72, NOTICE_ITEMS_MAX = 50 };
+enum { NOTICE_KEY_SIZE = 72, NOTICE_ITEMS_MAX = 50, NOTICE_OUTPUT_SIZE = 1024 };
 
 enum notice_kind {
     NOTICE_PROBLEM,  /* something is wrong, or more of it */
@@ -17,18 +17,22 @@ enum notice_kind {
     NOTICE_CUT_OFF,  /* this controller has no quorum: the only one that may come from a minority */
     NOTICE_TEST,     /* an operator tries whether it arrives */
     NOTICE_MOVE,     /* services have moved to other nodes */
+    NOTICE_ACKNOWLEDGEMENT, /* an operator has acknowledged its problems */
     NOTICE_KINDS
 };
 
 struct notice_item { /* a problem; state OK: it is over */
     char object[ID_SIZE];
     enum state state;
+    bool is_abandoned; /* It is over only because it is no longer measured. */
     bool is_predicate; /* See struct problem; it also applies to `brief`. */
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];
-    char brief[TEXT_SIZE];      /* It replaces the text in a title, unless it is "". */
-    char actions[LINE_SIZE];    /* what Ephor did about it; "" */
-    char advice[2 * LINE_SIZE]; /* what may help; "" */
+    char brief[TEXT_SIZE];           /* It replaces the text in a title, unless it is "". */
+    char actions[LINE_SIZE];         /* what Ephor did about it; "" */
+    char advice[2 * LINE_SIZE];      /* what may help; "" */
+    char output[NOTICE_OUTPUT_SIZE]; /* all lines of its check, unless the text has them */
+    enum state before;               /* what the receiver was last told; OK: nothing */
     char description[NOTE_SIZE], runbook[NOTE_SIZE];
     /* What object is about, where that is known; otherwise "" and read out of it: "web on n1". */
     char service[NAME_SIZE], node[NAME_SIZE];
@@ -56,7 +60,8 @@ struct notice { /* one message to one receiver */
     uint32_t item_count;
     uint32_t item_total;  /* with those left out */
     uint32_t ended_total; /* of these: they are over, and come last */
-    bool has_fewer_items; /* Its problems last, but items of their checks have recovered. */
+    bool has_improved;    /* Its problems last, but are no longer critical or have fewer items. */
+    bool closes_former;   /* It is a copy of a recovery, for an earlier incident of that problem. */
     uint32_t open_total;  /* all problems of its receiver */
     struct notice_past past;
 };
@@ -86,6 +91,9 @@ void delivery_set_secrets(struct delivery *delivery, Ephor__Secret *const *secre
  * way already. */
 bool delivery_start(struct delivery *delivery, const Ephor__Receiver *receiver,
                     const struct notice *notice, uint64_t number);
+
+/* During the callback: for how long has the other side asked not to be sent more? */
+int64_t delivery_asked_pause_ms(const struct delivery *delivery);
 
 /* Why one of the receiver's recipients has been refused for some time while others are not; "":
  * none is. */

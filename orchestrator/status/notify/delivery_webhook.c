@@ -107,7 +107,9 @@ static void on_read(void *data)
     struct template template = {buf_string(&reading->text), is_json(reading->path)};
     if (parcel != NULL)
         parcel->reading = NULL;
-    if (parcel != NULL && reading->error == 0)
+    if (parcel != NULL && reading->error == 0 && !notice_template_wants(&template, &parcel->notice))
+        parcel_end(parcel, ERR_OK, false, "its template has no use for it");
+    else if (parcel != NULL && reading->error == 0)
         post_template(parcel, &template);
     else if (parcel != NULL)
         parcel_end(parcel, reading->error, true, "%s", reading->e.text);
@@ -228,6 +230,8 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     jsonw_text(w, "description", item->advice);
     if (item->actions[0] != '\0')
         jsonw_text(w, "actions", item->actions);
+    if (item->output[0] != '\0')
+        jsonw_text(w, "output", item->output);
     if (item->description[0] != '\0')
         jsonw_text(w, "about", item->description);
     if (item->runbook[0] != '\0')
@@ -239,9 +243,13 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
     jsonw_object_end(w);
 }
 
-/* Alertmanager takes alerts with another severity for others: so that one which became worse, or is
- * over, does not stay there, both are told, one of them as ended. It says nothing of the end of
- * what it never had. */
+static const char *severity_of(enum state state)
+{
+    return state == STATE_CRITICAL ? "critical" : "warning";
+}
+
+/* To Alertmanager, another severity is another alert. It passes on the end of one that it never had
+ * as a recovery, so only the alert that it was last sent is ended. */
 static void write_alerts(const struct notice *notice, const Ephor__Receiver *receiver,
                          struct buf *out)
 {
@@ -259,9 +267,11 @@ static void write_alerts(const struct notice *notice, const Ephor__Receiver *rec
         const struct notice_item *item = is_alone ? &alone : &notice->items[i];
         bool is_over =
             notice->kind == NOTICE_RECOVERY || (item->state == STATE_OK && !is_event(notice->kind));
-        bool is_critical = item->state == STATE_CRITICAL;
-        write_alert(&w, notice, item, "critical", !is_over && is_critical ? kept_ms : 0);
-        write_alert(&w, notice, item, "warning", !is_over && !is_critical ? kept_ms : 0);
+        if (!is_over)
+            write_alert(&w, notice, item, severity_of(item->state), kept_ms);
+        if (item->before != STATE_OK &&
+            (is_over || (item->before == STATE_CRITICAL) != (item->state == STATE_CRITICAL)))
+            write_alert(&w, notice, item, severity_of(item->before), 0);
     }
     jsonw_array_end(&w);
 }

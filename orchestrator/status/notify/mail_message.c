@@ -122,8 +122,8 @@ static void add_headers(struct buf *out, const struct notice *notice, const char
         add_id(out, notice->incident, origin);
     }
     buf_text(out, "Auto-Submitted: auto-generated\r\n");
-    if (notice->kind != NOTICE_RECOVERY && notice->item_count > 0 &&
-        notice->items[0].state == STATE_CRITICAL)
+    if (notice->kind != NOTICE_RECOVERY && notice->kind != NOTICE_ACKNOWLEDGEMENT &&
+        notice->item_count > 0 && notice->items[0].state == STATE_CRITICAL)
         buf_text(out, "Importance: high\r\n");
     buf_text(out, "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
                   "Content-Transfer-Encoding: quoted-printable\r\n\r\n");

@@ -109,6 +109,7 @@ MACRO(NOTIFICATIONTYPE)
 {
     enum notice_kind kind = a->notice->kind;
     buf_text(out, kind == NOTICE_RECOVERY                      ? "RECOVERY"
+                  : kind == NOTICE_ACKNOWLEDGEMENT             ? "ACKNOWLEDGEMENT"
                   : kind == NOTICE_TEST || kind == NOTICE_MOVE ? "CUSTOM"
                                                                : "PROBLEM");
 }

@@ -341,6 +341,14 @@ int notice_template_fill(const struct template *template, const struct notice *n
     return fill(template, notice, secret, out, e);
 }
 
+bool notice_template_wants(const struct template *template, const struct notice *notice)
+{
+    if (notice->closes_former)
+        return strstr(template->text, "{{incident") != NULL;
+    return notice->kind != NOTICE_ACKNOWLEDGEMENT ||
+           strstr(template->text, "acknowledgement}}") != NULL;
+}
+
 int notice_template_check(const struct template *template, struct errbuf *e)
 {
     static const struct notice_item items[] = {
@@ -359,7 +367,8 @@ int notice_template_check(const struct template *template, struct errbuf *e)
                                     .item_total = count};
             struct buf out;
             buf_init(&out, FILLED_MAX);
-            err = fill(template, &notice, NULL, &out, e);
+            if (notice_template_wants(template, &notice))
+                err = fill(template, &notice, NULL, &out, e);
             buf_close(&out);
         }
     }

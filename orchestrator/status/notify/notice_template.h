@@ -35,4 +35,8 @@ const char *notice_template_shipped(const char *name);
 /* The names of those that ship, for people: "generic, mattermost, ..." */
 const char *notice_template_names(void);
 
+/* A user's template was written for the kinds that existed then, so it gets acknowledgements only
+ * if it names them. One that has no use for incidents needs no copies of a recovery. */
+bool notice_template_wants(const struct template *template, const struct notice *notice);
+
 #endif

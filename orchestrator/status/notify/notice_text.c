@@ -6,15 +6,15 @@
 #include <ctype.h>
 #include <string.h>
 
-enum { SUMMARY_SIZE = 512, TITLE_TEXT_SIZE = 80 };
+enum { SUMMARY_SIZE = 512, TITLE_TEXT_SIZE = 80, OUTPUTS_MAX = 10 };
 
 static const struct notice_item nothing;
 
 static const char *const kind_names[NOTICE_KINDS + 1] = {
-    "problem", "reminder", "recovery", "cut_off", "test", "move", NULL};
-static const char *const condition_names[] = {"problem",  "reminder", "recovery", "cut_off",
-                                              "test",     "move",     "ok",       "warning",
-                                              "critical", "unknown",  NULL};
+    "problem", "reminder", "recovery", "cut_off", "test", "move", "acknowledgement", NULL};
+static const char *const condition_names[] = {
+    "problem", "reminder", "recovery", "cut_off",         "test", "move", "ok",
+    "warning", "critical", "unknown",  "acknowledgement", NULL};
 
 const char *notice_kind_name(enum notice_kind kind)
 {
@@ -164,9 +164,14 @@ void notice_title(const struct notice *notice, char title[TITLE_SIZE])
         text_copy(state, sizeof(state), notice->kind == NOTICE_TEST ? "test" : "cut off");
     if (notice->kind == NOTICE_MOVE)
         text_copy(state, sizeof(state), "moved");
-    bool is_partly_ok = is_partial(notice) || notice->has_fewer_items;
+    if (notice->kind == NOTICE_RECOVERY && item_of(notice, NULL)->is_abandoned)
+        text_copy(state, sizeof(state), "closed");
+    if (notice->kind == NOTICE_ACKNOWLEDGEMENT)
+        text_copy(state, sizeof(state), "acknowledged");
+    bool is_partly_ok = is_partial(notice) || notice->has_improved;
     if (is_partly_ok)
-        text_copy(state, sizeof(state), "partly ok");
+        text_copy(state, sizeof(state),
+                  news_of(notice)->is_abandoned ? "partly closed" : "partly ok");
     loud(state);
     summarize(notice, TITLE_TEXT_SIZE, summary);
     text_format(title, TITLE_SIZE, "[%s%s] %s (%s)",
@@ -184,6 +189,18 @@ static void add_since(struct buf *out, const struct notice *notice, const struct
     text_from_wall(time, sizeof(time), item->since_wall_ms);
     text_from_age(ago, sizeof(ago), notice->wall_ms - item->since_wall_ms);
     buf_format(out, "%s %.5s UTC, %s%s", before, time + 11, ago, after); /* hours and minutes */
+}
+
+/* The indentation keeps a plugin's lines apart from those of Ephor. */
+static void add_output(struct buf *out, const char *output, const char *indent)
+{
+    if (output[0] != '\0')
+        buf_format(out, "%sOutput:\n", indent);
+    while (*output != '\0') {
+        size_t size = strcspn(output, "\n");
+        buf_format(out, "%s  %.*s\n", indent, (int)size, output);
+        output += size + (output[size] == '\n');
+    }
 }
 
 /* Omits what an earlier item of the message has said. */
@@ -209,7 +226,7 @@ static void add_item(struct buf *out, const struct notice *notice, const struct 
                      const char *said)
 {
     char state[24];
-    text_copy(state, sizeof(state), state_name(item->state));
+    text_copy(state, sizeof(state), item->is_abandoned ? "closed" : state_name(item->state));
     loud(state);
     buf_format(out, item->is_predicate ? "%s %s %s" : "%s %s: %s", state, item->object, item->text);
     if (item->state != STATE_OK || notice->kind == NOTICE_MOVE)
@@ -217,8 +234,11 @@ static void add_item(struct buf *out, const struct notice *notice, const struct 
     buf_text(out, "\n");
     if (item->advice[0] != '\0' && strcmp(item->advice, said) != 0)
         buf_format(out, "  %s\n", item->advice);
-    if (item != news_of(notice))
-        add_notes(out, notice, item, "  ");
+    if (item == news_of(notice))
+        return;
+    add_notes(out, notice, item, "  ");
+    if (item < notice->items + OUTPUTS_MAX)
+        add_output(out, item->output, "  ");
 }
 
 /* For a phone: what is wrong, what to do, the list, the link. One problem needs no list. */
@@ -240,6 +260,7 @@ static void write_details(const struct notice *notice, struct buf *out)
         add_since(out, notice, first, "Since", " ago\n");
     if (notice->ack_url[0] != '\0') /* It precedes the list, which chats cut off. */
         buf_format(out, "Acknowledge: %s\n", notice->ack_url);
+    add_output(out, first->output, "");
     if (has_list && notice->item_count > 0)
         buf_text(out, "\n");
     for (uint32_t i = 0; has_list && i < notice->item_count; i++)
@@ -285,6 +306,7 @@ WORD(object) { buf_text(out, item_of(n, i)->object); }
 WORD(service) { add_place(out, item_of(n, i), false); }
 WORD(node) { add_place(out, item_of(n, i), true); }
 WORD(text) { buf_text(out, item_of(n, i)->text); }
+WORD(output) { buf_text(out, item_of(n, i)->output); }
 WORD(advice) { buf_text(out, item_of(n, i)->advice); }
 WORD(actions) { buf_text(out, item_of(n, i)->actions); }
 WORD(description) { buf_text(out, item_of(n, i)->description); }
@@ -318,6 +340,7 @@ WORD(severity)
     X(service)       \
     X(node)          \
     X(text)          \
+    X(output)        \
     X(advice)        \
     X(actions)       \
     X(description)   \
@@ -373,9 +396,9 @@ void notice_json(const struct notice *notice, uint32_t item_max, struct buf *out
     static const char *const of_all[] = {"kind",     "title",    "summary",    "state",
                                          "severity", "cluster",  "url",        "time",
                                          "key",      "incident", "controller", NULL};
-    static const char *const of_each[] = {"object",      "service", "node",    "state",
-                                          "severity",    "text",    "advice",  "since",
-                                          "description", "runbook", "actions", NULL};
+    static const char *const of_each[] = {"object",  "service", "node",  "state",       "severity",
+                                          "text",    "advice",  "since", "description", "runbook",
+                                          "actions", "output",  NULL};
     struct jsonw w;
     jsonw_init(&w, out);
     jsonw_object(&w, NULL);

@@ -5,7 +5,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/status/notify/delivery.h"
 
-enum { TITLE_SIZE = 256, DETAILS_MAX = 64 << 10 };
+enum { TITLE_SIZE = 256, DETAILS_MAX = 96 << 10 };
 
 /* Names of all words, NULL at the end. */
 const char *const *notice_word_names(void);

@@ -1,5 +1,4 @@
 #include "orchestrator/base/contract.h"
-#include "orchestrator/base/jsonw.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
@@ -11,6 +10,7 @@
 #include "orchestrator/status/notify/notify_message.h"
 #include "orchestrator/status/notify/notify_moves.h"
 #include "orchestrator/status/notify/notify_selection.h"
+#include "orchestrator/status/problems/course.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -36,44 +36,24 @@ enum {
 
 /* ---------------------------------------------------------------- arrival */
 
-/* is_partial: some of its recipients were refused. */
-static void answer_attempt(struct notifier *n, struct attempt *attempt, int err, bool is_partial,
-                           const char *text)
-{
-    struct http_request *http = attempt->http;
-    char message[ERR_TEXT_SIZE];
-    struct buf body;
-    attempt->http = NULL;
-    if (err != ERR_OK) {
-        text_format(message, sizeof(message), "%s did not receive it: %.900s", attempt->receiver,
-                    text[0] != '\0' ? text : err_text(err));
-        reply_error(n->counts, attempt->handler, http, 500, "not_delivered", message);
-        return;
-    }
-    text_format(message, sizeof(message), "the test notification was delivered to %s%s%.900s",
-                attempt->receiver, is_partial ? ", but " : "", is_partial ? text : "");
-    buf_init(&body, 16384);
-    struct jsonw json = jsonw_begin(&body);
-    jsonw_bool(&json, "accepted", true);
-    jsonw_text(&json, "message", message);
-    jsonw_end(&json);
-    reply_send(n->counts, attempt->handler, http, 200, "application/json", false, &body);
-    buf_close(&body);
-}
-
 static void pause_courier(struct notifier *n, struct courier *courier, const char *text)
 {
     uint32_t doublings = courier->failures > 6 ? 6 : courier->failures;
     int64_t pause_ms = (int64_t)PAUSE_MIN_MS << doublings;
+    int64_t asked_ms = delivery_asked_pause_ms(n->delivery);
+    pause_ms = pause_ms > PAUSE_MAX_MS ? PAUSE_MAX_MS : pause_ms;
+    if (courier->told != NULL)
+        notifier_record_missed(n, courier_receiver(n, courier), courier->told);
     courier_release(courier);
     courier->failures++;
     courier->step = COURIER_PAUSES;
-    courier->until_ms = now_mono_ms() + (pause_ms > PAUSE_MAX_MS ? PAUSE_MAX_MS : pause_ms);
+    courier->until_ms = now_mono_ms() + (asked_ms > pause_ms ? asked_ms : pause_ms);
     n->looked_ms = 0; /* to find out when that is over */
     log_warning("notice", "%s was not notified: %s", courier->receiver, text);
     const struct notified_receiver *known =
         notifications_receiver(&n->feed->machine.notifications, courier->receiver);
-    if (courier->failures >= FAILURES_TOLD && (known == NULL || known->trouble[0] == '\0'))
+    if ((courier->failures >= FAILURES_TOLD || asked_ms > PAUSE_MAX_MS) &&
+        (known == NULL || known->trouble[0] == '\0'))
         notifier_record_trouble(n, courier->receiver, text);
 }
 
@@ -128,7 +108,7 @@ static void on_done(void *data, uint64_t number, int err, bool may_help, const c
     /* Whatever the reason, it is tried again: what is wrong may be put right meanwhile. */
     for (uint32_t i = 0; i < TRIES_MAX; i++) {
         if (n->attempts[i].http != NULL && n->attempts[i].delivery == number) {
-            answer_attempt(n, &n->attempts[i], err, is_partial, text);
+            notifier_answer_attempt(n, &n->attempts[i], err, is_partial, text);
             if (err == ERR_OK)
                 end_trouble(n, n->attempts[i].receiver);
             return;
@@ -145,6 +125,8 @@ static void on_done(void *data, uint64_t number, int err, bool may_help, const c
         courier_release(courier);
         if (err == ERR_OK)
             end_trouble(n, courier->receiver);
+        else if (now_mono_ms() + delivery_asked_pause_ms(n->delivery) > courier->probe_ms)
+            courier->probe_ms = now_mono_ms() + delivery_asked_pause_ms(n->delivery);
     }
 }
 
@@ -196,6 +178,17 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
     notice_sign(&notice, notice_hash(n, receiver->name, due->incident),
                 notice_hash(n, receiver->name, due->number));
     announce(n, courier, notify_message_record(&message), &notice);
+}
+
+static void miss_due(struct notifier *n, const Ephor__Receiver *receiver,
+                     const struct notify_selection *selection, const struct notify_due *due)
+{
+    struct notify_message message = {selection->view, selection->problems, receiver, due};
+    Ephor__Notification *told = notify_message_record(&message);
+    if (told == NULL)
+        return;
+    notifier_record_missed(n, receiver, told);
+    ephor__notification__free_unpacked(told, NULL);
 }
 
 /* Returns when to ask again. */
@@ -297,12 +290,16 @@ static void serve(struct notifier *n, struct courier *courier, const Ephor__Rece
     const struct notified_receiver *record =
         notifications_receiver(&n->feed->machine.notifications, courier->receiver);
     notify_select(selection, receiver, record);
-    if (notify_next(receiver, record, selection->problems->list, selection->problems->count, now,
-                    due)) {
+    bool is_due = notify_next(receiver, record, selection->problems->list,
+                              selection->problems->count, now, due);
+    if (is_due && is_free(courier))
         send_due(n, courier, receiver, selection, due);
+    else if (is_due)
+        miss_due(n, receiver, selection, due);
+    else
+        wait_until(n, due->next_wall_ms);
+    if (is_due || !is_free(courier))
         return;
-    }
-    wait_until(n, due->next_wall_ms);
     wait_until(n, send_moves(n, courier, receiver, selection->view, due->number));
     probe(n, courier, receiver, now);
 }
@@ -322,7 +319,9 @@ static void serve_all(struct notifier *n, struct notify_selection *selection,
         const Ephor__Receiver *receiver = courier_receiver(n, courier);
         if (courier->step == COURIER_PAUSES && !is_free(courier))
             wait_until(n, now.wall_ms + courier->until_ms - now_mono_ms());
-        if (receiver == NULL || !is_free(courier) || waits_for_other(n, receiver, now.wall_ms))
+        if (receiver == NULL ||
+            (courier->step != COURIER_FREE && courier->step != COURIER_PAUSES) ||
+            waits_for_other(n, receiver, now.wall_ms))
             continue;
         if (busy >= DELIVERIES_MAX || work >= LOOK_PROBLEMS_MAX) {
             wait_until(n, now.wall_ms);
@@ -347,7 +346,9 @@ static void look_at(struct notifier *n, const struct view *view,
     uint32_t *items = calloc(problems->count + 1, sizeof(*items));
     if (notify_selection_init(&selection, view, problems) && items != NULL)
         serve_all(n, &selection,
-                  &(struct notify_due){.items = items, .is_relevant = selection.is_relevant});
+                  &(struct notify_due){.items = items,
+                                       .is_relevant = selection.is_relevant,
+                                       .has_records = view->core->rules >= RULES_PROBLEMS});
     notify_selection_close(&selection);
     free(items);
 }
@@ -373,6 +374,7 @@ static void find_due(struct notifier *n)
     if (view_init_large(&view, n->feed, now_wall_ms(), 1) != ERR_OK)
         return;
     if (notify_problems_init(&problems, &view, &n->before)) {
+        notifier_record_problems(n, &view, &problems);
         notifier_report_solved(n, &problems);
         notifier_request_rechecks(n, &view, &problems);
         look_at(n, &view, &problems);
@@ -406,6 +408,7 @@ static void report_cut_off(struct notifier *n, const struct view *view)
     text_copy(item->object, sizeof(item->object), n->feed->controller_name);
     uint32_t down = view == NULL ? 0 : cut_off_describe(view, item);
     item->state = view == NULL ? STATE_OK : STATE_CRITICAL;
+    item->before = STATE_CRITICAL;
     item->since_wall_ms -= view == NULL ? 0 : view->loss.for_ms;
     notice.item_count = notice.item_total = 1;
     for (uint32_t i = 0; i < n->courier_count; i++) {
@@ -430,8 +433,8 @@ static bool may_speak(const struct notifier *n)
 {
     const struct feed *feed = n->feed;
     return feed->is_linked && feed->is_fed && feed->trouble[0] == '\0' &&
-           feed->machine.core != NULL && feed->machine.policy != NULL &&
-           feed->machine.policy->n_receivers > 0 && feed->state != NULL && !view_is_observer(feed);
+           feed->machine.core != NULL && feed->machine.policy != NULL && feed->state != NULL &&
+           !view_is_observer(feed);
 }
 
 /* Does it lead, and has it heard what the others have to say? */
@@ -445,6 +448,9 @@ static bool leads(struct notifier *n, int64_t now_ms)
     if (n->leads_since_ms == 0)
         n->leads_since_ms = now_ms;
     int64_t led_ms = now_ms - n->leads_since_ms;
+    if (led_ms < RESULTS_WAIT_MS && n->before.list == NULL &&
+        courses_await_results(&n->feed->machine))
+        return false;
     return led_ms >= GATHER_MS || (led_ms >= SETTLE_MS && core_is_gathered(core, NULL, NULL));
 }
 
@@ -484,45 +490,14 @@ static void on_look(void *data)
             courier_release(courier);
         notifier_correct(n, courier);
     }
-    watch_quorum(n, now_ms);
-    if (leads(n, now_ms))
-        find_due(n);
-    else
-        notify_problems_close(&n->before); /* what began since is not to be dated by it */
-}
-
-/* ---------------------------------------------------------------- tries */
-
-void notifier_try(struct notifier *n, struct http_request *http, enum handler handler,
-                  const char *name, const char *author)
-{
-    const Ephor__Receiver *receiver = notifier_find_receiver(n, name, &(size_t){0});
-    struct attempt *attempt = &n->attempts[0];
-    char text[ERR_TEXT_SIZE];
-    while (attempt < &n->attempts[TRIES_MAX] && attempt->http != NULL)
-        attempt++;
-    if (receiver == NULL) {
-        text_format(text, sizeof(text),
-                    "the policy has no receiver '%.60s'; see receivers in ephor.conf(5)", name);
-        reply_error(n->counts, handler, http, 409, "refused", text);
+    if (n->courier_count > 0)
+        watch_quorum(n, now_ms);
+    if (!leads(n, now_ms)) {
+        notify_problems_close(&n->before); /* Another leader continues the records. */
         return;
     }
-    struct notice notice = notice_begin(n, NOTICE_TEST);
-    notice.item_count = notice.item_total = 1;
-    n->items[0] = (struct notice_item){.state = STATE_OK, .since_wall_ms = notice.wall_ms};
-    text_copy(n->items[0].object, sizeof(n->items[0].object), n->feed->controller_name);
-    text_format(n->items[0].text, sizeof(n->items[0].text),
-                "%s sent this test notification; there is no problem", author);
-    uint64_t key = notice_hash(n, name, (uint64_t)notice.wall_ms);
-    notice_sign(&notice, key, key);
-    if (attempt == &n->attempts[TRIES_MAX] ||
-        !delivery_start(n->delivery, receiver, &notice, ++n->deliveries)) {
-        reply_error(n->counts, handler, http, 503, "unavailable",
-                    "too many messages are being sent; try again in a moment");
-        return;
-    }
-    *attempt = (struct attempt){.http = http, .handler = handler, .delivery = n->deliveries};
-    text_copy(attempt->receiver, sizeof(attempt->receiver), name);
+    find_due(n);
+    notifier_record_waits(n, now_ms);
 }
 
 /* ---------------------------------------------------------------- life */
@@ -572,11 +547,13 @@ void notifier_free(struct notifier *n)
         return;
     for (uint32_t i = 0; i < TRIES_MAX; i++)
         if (n->attempts[i].http != NULL)
-            answer_attempt(n, &n->attempts[i], ERR_CANCELED, false, "ephord is shutting down");
+            notifier_answer_attempt(n, &n->attempts[i], ERR_CANCELED, false,
+                                    "ephord is shutting down");
     for (uint32_t i = 0; i < n->courier_count; i++)
         courier_release(&n->couriers[i]);
     delivery_free(n->delivery);
     timer_free(n->timer);
     notify_problems_close(&n->before);
+    wait_watch_close(&n->waits);
     free(n);
 }

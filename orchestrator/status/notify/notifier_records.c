@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/status/notify/couriers.h"
+#include "orchestrator/status/notify/notify_changes.h"
 #include "orchestrator/status/notify/notify_recheck.h"
 #include "orchestrator/sys/now.h"
 
@@ -155,6 +156,51 @@ void notifier_note_refusals(struct notifier *n)
                   delivery_refusal(n->delivery, n->feed->notices[i].receiver));
 }
 
+void notifier_record_missed(struct notifier *n, const Ephor__Receiver *receiver,
+                            Ephor__Notification *told)
+{
+    const struct notified_receiver *known = known_of(n, told->receiver);
+    /* Alertmanager would take the end of an alert that it never had for a recovery. */
+    if (n->feed->machine.core->rules < RULES_PROBLEMS || receiver == NULL ||
+        receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER ||
+        notifications_is_full(&n->feed->machine.notifications, RULES_PROBLEMS, known))
+        return;
+    for (size_t i = 0; i < told->n_items && !told->missed; i++)
+        told->missed = told->items[i]->state != EPHOR__STATE__STATE_OK &&
+                       notifications_notified(known, told->items[i]->object) == NULL;
+    if (told->missed)
+        propose(n, told);
+}
+
+/* ---------------------------------------------------------------- problems */
+
+/* The rest follows with the next look, so that a large outage does not crowd out other entries. */
+void notifier_record_problems(struct notifier *n, const struct view *view,
+                              const struct notify_problems *problems)
+{
+    enum { ENTRIES_MAX = 8 };
+    Ephor__Notification *m;
+    uint32_t next = 0;
+    for (int i = 0; i < ENTRIES_MAX && (m = notify_changes_next(view, problems, &next)) != NULL;
+         i++) {
+        propose(n, m);
+        ephor__notification__free_unpacked(m, NULL);
+    }
+}
+
+void notifier_record_waits(struct notifier *n, int64_t now_ms)
+{
+    enum { WAITS_LOOK_MS = 5000 };
+    if (now_ms < n->waits_look_ms)
+        return;
+    Ephor__Notification *m = wait_watch_changes(&n->waits, n->feed, now_wall_ms());
+    n->waits_look_ms = m != NULL ? now_ms : now_ms + WAITS_LOOK_MS;
+    if (m == NULL)
+        return;
+    propose(n, m);
+    ephor__notification__free_unpacked(m, NULL);
+}
+
 /* ---------------------------------------------------------------- silences */
 
 void notifier_report_solved(struct notifier *n, const struct notify_problems *problems)
@@ -183,7 +229,7 @@ void notifier_request_rechecks(struct notifier *n, const struct view *view,
     for (uint32_t i = 0; i < problems->count; i++) {
         const struct notify_problem *problem = &problems->list[i];
         int32_t check = notify_check_to_repeat(view, problem);
-        if (check != NONE && problem->recheck_wall_ms == view->now_wall_ms)
+        if (check != NONE && problem->course.unplanned_wall_ms == view->now_wall_ms)
             checks[m.n_rechecks++] = (uint32_t)check;
         if (m.n_rechecks == RECHECKS_MAX || (m.n_rechecks > 0 && i + 1 == problems->count)) {
             propose(n, &m);

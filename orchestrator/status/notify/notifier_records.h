@@ -30,4 +30,16 @@ void notifier_report_solved(struct notifier *n, const struct notify_problems *pr
 void notifier_request_rechecks(struct notifier *n, const struct view *view,
                                const struct notify_problems *problems);
 
+/* A message was due, and has not arrived. The log keeps its new problems, so that the receiver
+ * learns of those that end meanwhile. The receiver may be NULL. */
+void notifier_record_missed(struct notifier *n, const Ephor__Receiver *receiver,
+                            Ephor__Notification *told);
+
+/* Opens, changes and closes the records of problems. */
+void notifier_record_problems(struct notifier *n, const struct view *view,
+                              const struct notify_problems *problems);
+
+/* See machine/passive_waits.h. The time is monotonic. */
+void notifier_record_waits(struct notifier *n, int64_t now_ms);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "orchestrator/status/notify/notifier.h"
 #include "orchestrator/status/notify/notify_problems.h"
+#include "orchestrator/status/passive/waits.h"
 #include "orchestrator/sys/ticket.h"
 
 enum { TRIES_MAX = 8 /* of operators, at once */ };
@@ -54,11 +55,13 @@ struct notifier {
     uint32_t first_courier; /* The next look begins with it. */
     struct attempt attempts[TRIES_MAX];
     struct notify_problems before; /* the last look */
-    int64_t leads_since_ms;        /* monotonic; 0: it does not */
-    int64_t cut_off_since_ms;      /* likewise */
-    int64_t cut_off_behind_ms;     /* see cut_off_is_due */
-    int64_t cut_off_look_ms;       /* the services are not judged again before */
-    int64_t look_ms;               /* not before */
+    struct wait_watch waits;
+    int64_t waits_look_ms;     /* not before */
+    int64_t leads_since_ms;    /* monotonic; 0: it does not */
+    int64_t cut_off_since_ms;  /* likewise */
+    int64_t cut_off_behind_ms; /* see cut_off_is_due */
+    int64_t cut_off_look_ms;   /* the services are not judged again before */
+    int64_t look_ms;           /* not before */
     int64_t looked_ms;
     uint64_t looked_index; /* what the log said at the last look */
     uint64_t policy_index; /* of the receivers that delivery knows */
@@ -67,5 +70,9 @@ struct notifier {
     struct ticket_key link_key;
     struct notice_item items[NOTICE_ITEMS_MAX];
 };
+
+/* is_partial: some of its recipients were refused. */
+void notifier_answer_attempt(struct notifier *n, struct attempt *attempt, int err, bool is_partial,
+                             const char *text);
 
 #endif

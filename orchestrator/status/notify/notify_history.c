@@ -92,15 +92,15 @@ void notify_history_actions(const struct view *view, int32_t service, int32_t no
                   since_wall_ms - TOGETHER_MS, text);
 }
 
-void notify_history_first(const struct view *view, const struct finding *finding,
-                          char text[TEXT_SIZE])
+int32_t notify_history_first(const struct view *view, const struct finding *finding,
+                             char text[TEXT_SIZE])
 {
     const struct finding *first = finding;
     uint32_t count = 1, causes = 1;
     bool is_tied = false;
     text[0] = '\0';
     if (!finding_is_service_outage(finding) || finding->cause != NONE)
-        return;
+        return NONE;
     for (const struct finding *f = view->findings; f < view->findings + view->problem_total; f++) {
         if (f == finding || !finding_is_service_outage(f) ||
             llabs(f->down_ms - finding->down_ms) > TOGETHER_MS)
@@ -114,7 +114,9 @@ void notify_history_first(const struct view *view, const struct finding *finding
     }
     is_tied |= finding->has_head_start && !first->has_head_start &&
                finding->down_ms - first->down_ms < HEAD_START_MS;
-    if (causes > 1 && !is_tied)
-        text_format(text, TEXT_SIZE, "%s failed first of %u services",
-                    service_name(core_service(view->core, first->about.service)), count);
+    if (causes < 2 || is_tied)
+        return NONE;
+    text_format(text, TEXT_SIZE, "%s failed first of %u services",
+                service_name(core_service(view->core, first->about.service)), count);
+    return first->about.service;
 }

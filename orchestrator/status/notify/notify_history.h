@@ -10,8 +10,9 @@ void notify_history_actions(const struct view *view, int32_t service, int32_t no
                             int64_t since_wall_ms, char text[LINE_SIZE]);
 
 /* Writes "db failed first of 3 services" if others went down together with the service of this
- * finding, and no declared cause explains that. Otherwise it writes "". */
-void notify_history_first(const struct view *view, const struct finding *finding,
-                          char text[TEXT_SIZE]);
+ * finding, and no declared cause explains that, and returns the first one. Otherwise it
+ * returns NONE. */
+int32_t notify_history_first(const struct view *view, const struct finding *finding,
+                             char text[TEXT_SIZE]);
 
 #endif

@@ -66,50 +66,72 @@ __attribute__((format(printf, 2, 3))) static void add_text(struct notice_item *i
     va_end(ap);
 }
 
-/* Writes "a, b and 3 more" of the services that the root has taken down, or of the nodes behind
- * it, and returns their number. They follow it in the order of the view. */
-static uint32_t name_consequences(const struct view *view, uint32_t source, enum finding_kind kind,
-                                  char names[LINE_SIZE])
+static bool selects(const struct notify_message *m, int32_t service, int32_t node)
 {
-    uint32_t count = 0;
+    return notify_is_selected(m->receiver,
+                              &(struct notify_problem){.service = service, .node = node});
+}
+
+/* Writes "a, b and 3 more" of the services that the root has taken down, or of the nodes behind
+ * it, and returns their number. They follow it in the order of the view. Those of other teams are
+ * only counted. */
+static uint32_t name_consequences(const struct notify_message *m, uint32_t source,
+                                  enum finding_kind kind, char names[LINE_SIZE])
+{
+    const struct view *view = m->view;
+    uint32_t count = 0, named = 0;
     names[0] = '\0';
     for (uint32_t i = source + 1;
          i < view->problem_total && view->findings[view->order[i]].root == view->order[source];
          i++) {
         const struct finding *f = &view->findings[view->order[i]];
-        bool is_named = kind == FINDING_NODE
-                            ? f->link == LINK_PARENT
-                            : finding_is_service_outage(f) && f->link != LINK_ALIKE;
+        bool is_counted = kind == FINDING_NODE
+                              ? f->link == LINK_PARENT
+                              : finding_is_service_outage(f) && f->link != LINK_ALIKE;
         char name[ID_SIZE];
-        if (f->kind != kind || !is_named || count++ >= NAMED_MAX)
+        if (f->kind != kind || !is_counted)
             continue;
-        finding_name(view, f, name);
-        text_format(names + strlen(names), LINE_SIZE - strlen(names), "%s%s", count > 1 ? ", " : "",
-                    name);
+        count++;
+        if (named < NAMED_MAX && selects(m, f->about.service, f->about.node))
+            text_format(names + strlen(names), LINE_SIZE - strlen(names), "%s%s",
+                        named++ > 0 ? ", " : "", finding_name(view, f, name));
     }
-    if (count > NAMED_MAX)
+    if (named > 0 && count > named)
         text_format(names + strlen(names), LINE_SIZE - strlen(names), " and %u more",
-                    count - NAMED_MAX);
+                    count - named);
     return count;
 }
 
 /* Most consequences get no item of their own. A phone shows about 40 characters of a subject, where
  * they matter more than the check that has noticed a dead node. */
-static void add_consequences(const struct view *view, const struct problem *root, uint32_t source,
-                             struct notice_item *item)
+static void add_consequences(const struct notify_message *m, const struct problem *root,
+                             uint32_t source, struct notice_item *item)
 {
     char names[LINE_SIZE];
     const char *added = item->text + strlen(item->text);
-    uint32_t count = name_consequences(view, source, FINDING_SERVICE, names);
+    uint32_t count = name_consequences(m, source, FINDING_SERVICE, names);
+    if (count > 0 && names[0] == '\0')
+        text_format(names, sizeof(names), "%u %s", count, count == 1 ? "service" : "services");
     if (count > 0)
         add_text(item, "; %s %s down as a result", names, count == 1 ? "is" : "are");
-    count = name_consequences(view, source, FINDING_NODE, names);
+    count = name_consequences(m, source, FINDING_NODE, names);
     if (count > 0)
         add_text(item, "; %u %s behind it", count, count == 1 ? "node is" : "nodes are");
     if (root->is_dead_node && item->is_predicate && added[0] != '\0')
         text_format(item->brief, sizeof(item->brief), "is down%s", added);
-    if (count > 0)
+    if (names[0] != '\0')
         add_text(item, " (%s)", names);
+}
+
+/* The text has only the first line of a result, and many plugins say in the others what fails. */
+static void write_output(const struct view *view, int32_t check, struct notice_item *item)
+{
+    struct observed result;
+    if (check == NONE || !view_result(view, check, &result) || result.state == STATE_OK)
+        return;
+    const char *rest = result.output + strcspn(result.output, "\n");
+    if (rest[strspn(rest, "\n \t")] != '\0' || rest - result.output >= TEXT_SIZE)
+        text_copy(item->output, sizeof(item->output), result.output);
 }
 
 /* Copies the name with which a clause of checks/host.c begins, and the blank after it. */
@@ -155,7 +177,12 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
     const struct problem *root =
         problem->cause == NULL ? NULL : describe(m, notify_root(problem), &rows[1]);
     root = root == NULL ? row : root;
-    if (m->due->has_fewer_items && row != NULL)
+    if (m->due->has_improved && item->before == STATE_CRITICAL &&
+        problem->state != STATE_CRITICAL &&
+        (problem->items.failing == 0 ||
+         problem->items.failing >= told_of(m, problem)->items.failing))
+        add_text(item, "no longer critical, but %s: ", state_name(problem->state));
+    else if (m->due->has_improved && row != NULL)
         add_recovered_items(m, told_of(m, problem)->text, row, item);
     if (notify_is_handled(m->receiver, problem))
         add_text(item, "(%s) ", handled[problem->quiet]);
@@ -168,7 +195,7 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
     item->is_predicate = row->is_predicate && item->text[0] == '\0';
     add_text(item, "%s", row->text);
     if (root == row && row->finding != NULL)
-        add_consequences(m->view, row, problem->source, item);
+        add_consequences(m, row, problem->source, item);
     bool has_own_advice =
         root->diagnosis.next[0] == '\0' ||
         (root != row && row->finding->link == LINK_ALIKE && row->diagnosis.next[0] != '\0');
@@ -176,6 +203,7 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
                     (has_own_advice ? row : root)->diagnosis.next);
     if (row->finding == NULL)
         return;
+    write_output(m->view, row->finding->check, item);
     struct notes notes = finding_notes(m->view, row->finding);
     if (notes.runbook[0] == '\0' && root->finding != NULL)
         notes.runbook = finding_notes(m->view, root->finding).runbook;
@@ -183,31 +211,76 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
     text_copy(item->runbook, sizeof(item->runbook), notes.runbook);
 }
 
+static const Ephor__ProblemRecord *record_of(const struct notify_message *m,
+                                             const struct notify_problem *problem)
+{
+    return problem_records_find(&m->view->feed->machine.problems, problem->object);
+}
+
+static void write_end(const struct notify_message *m, const struct notify_problem *problem,
+                      struct notice_item *item)
+{
+    static const char *const ends[] = {[END_RECOVERED] = "is ok again",
+                                       [END_STOPPED] = "is stopped on request",
+                                       [END_UNMEASURED] = "is no longer checked there",
+                                       [END_REMOVED] = "is no longer monitored",
+                                       [END_RENAMED] = "is no longer monitored under this name",
+                                       [END_MERGED] = "is ok again"};
+    enum problem_end end = (enum problem_end)problem->course.end;
+    const Ephor__ProblemRecord *record = record_of(m, problem);
+    if (problem->state != STATE_OK)
+        add_text(item, "is no longer critical");
+    else if (end == END_RENAMED && record != NULL)
+        add_text(item, "is now monitored as %s", record->successor);
+    else
+        add_text(item, "%s", ends[end]);
+    item->is_abandoned = problem->state == STATE_OK &&
+                         (end == END_UNMEASURED || end == END_REMOVED || end == END_RENAMED);
+}
+
 static void write_ended(const struct notify_message *m, const struct notify_problem *problem,
                         struct notice_item *item)
 {
     const struct notified_problem *told = told_of(m, problem);
+    const Ephor__ProblemRecord *record = record_of(m, problem);
     const char *check = told->name[0] == '\0' ? NULL : strrchr(problem->object, '/');
     int64_t began_ms = told->since_wall_ms != 0 ? told->since_wall_ms : told->first_wall_ms;
     char age[32];
-    if (problem->state != STATE_OK && problem->better_wall_ms != 0)
-        item->since_wall_ms = problem->better_wall_ms;
+    if (problem->state != STATE_OK && problem->course.better_wall_ms != 0)
+        item->since_wall_ms = problem->course.better_wall_ms;
     item->state = STATE_OK;
     item->is_predicate = check == NULL;
     if (check != NULL)
         add_text(item, "%s ", check + 1);
-    if (problem->service != NONE && core_service(m->view->core, problem->service)->is_stopped)
-        add_text(item, "is stopped on request");
-    else
-        add_text(item, problem->state == STATE_OK ? "is ok again" : "is no longer critical");
+    write_end(m, problem, item);
     if (item->since_wall_ms > began_ms)
-        add_text(item, " after %s",
+        add_text(item, item->is_abandoned ? ", while it had failed for %s" : " after %s",
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
     if (problem->state != STATE_OK)
         add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
     text_copy(item->brief, sizeof(item->brief), item->text);
     if (told->text[0] != '\0')
         add_text(item, "; the problem was \"%s\"", told->text);
+    if (told->is_consequence && record != NULL && record->cause[0] != '\0' &&
+        !text_has_word(told->text, record->cause))
+        add_text(item, ", caused by %s", record->cause);
+    if (told->is_missed)
+        add_text(item, "; the message about it could not be delivered");
+}
+
+static void write_acknowledged(const struct notify_message *m, const struct notify_problem *problem,
+                               struct notice_item *item)
+{
+    const struct finding *f = notify_finding_of(m->view, problem);
+    const struct silence *ack = f == NULL ? NULL : f->silence;
+    const struct notified_problem *told = told_of(m, problem);
+    item->is_predicate = true;
+    add_text(item, "is acknowledged");
+    if (ack != NULL)
+        add_text(item, " by %s%s%s", ack->author, ack->reason[0] != '\0' ? ": " : "", ack->reason);
+    text_copy_words(item->brief, sizeof(item->brief), item->text);
+    if (told->text[0] != '\0')
+        add_text(item, "; the problem is \"%s\"", told->text);
 }
 
 /* A warning that has lasted for days was not the reason for the actions of those days. */
@@ -226,12 +299,14 @@ static void add_history(const struct notify_message *m, uint32_t i, struct notic
     char first[TEXT_SIZE] = "";
     if (may_cause_actions(m->view->core, problem))
         notify_history_actions(m->view, problem->service, problem->node,
-                               told != NULL && told->since_wall_ms != 0 ? told->since_wall_ms
-                                                                        : problem->since_wall_ms,
+                               told != NULL && told->since_wall_ms != 0
+                                   ? told->since_wall_ms
+                                   : problem->course.since_wall_ms,
                                item->actions);
-    if (i == 0 && f != NULL)
-        notify_history_first(m->view, f, first);
-    if (first[0] != '\0')
+    int32_t service = i == 0 && f != NULL && m->due->kind != NOTICE_ACKNOWLEDGEMENT
+                          ? notify_history_first(m->view, f, first)
+                          : NONE;
+    if (service != NONE && selects(m, service, NONE))
         add_text(item, "; %s", first);
 }
 
@@ -239,7 +314,9 @@ static void write_item(const struct notify_message *m, uint32_t i, struct notice
 {
     const struct core *core = m->view->core;
     const struct notify_problem *problem = problem_at(m, i);
+    const struct notified_problem *told = told_of(m, problem);
     *item = (struct notice_item){.state = problem->state,
+                                 .before = told == NULL ? STATE_OK : notified_last_state(told),
                                  .since_wall_ms = notify_state_since_ms(problem)};
     write_name(m, problem, item->object);
     if (problem->service != NONE)
@@ -249,6 +326,8 @@ static void write_item(const struct notify_message *m, uint32_t i, struct notice
         text_copy(item->node, sizeof(item->node), core_node(core, problem->node)->name);
     if (is_over(m, i))
         write_ended(m, problem, item);
+    else if (m->due->kind == NOTICE_ACKNOWLEDGEMENT)
+        write_acknowledged(m, problem, item);
     else
         write_lasting(m, problem, item);
     add_history(m, i, item);
@@ -269,7 +348,8 @@ static struct notice_past write_past(const struct notify_message *m)
     const struct view *view = m->view;
     const struct notify_problem *problem = problem_at(m, 0);
     const struct notified_problem *told = told_of(m, problem);
-    struct notice_past past = {.before = told == NULL ? STATE_OK : told->state,
+    told = told != NULL && told->is_missed ? NULL : told;
+    struct notice_past past = {.before = told == NULL ? STATE_OK : notified_last_state(told),
                                .times = told == NULL ? 1 : told->times + 1};
     struct object object;
     struct observed result;
@@ -311,6 +391,16 @@ static void mark_services(const struct view *view, const struct notify_problem *
     }
 }
 
+/* Those who look after a node need to know whether the services on it still work. */
+static bool is_of_receiver(const struct notify_message *m, int32_t service)
+{
+    const struct service *s = core_service(m->view->core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (selects(m, service, core_member(m->view->core, i)->node))
+            return true;
+    return selects(m, service, NONE);
+}
+
 static void write_impact(const struct notify_message *m, char text[LINE_SIZE])
 {
     int32_t count = core_service_count(m->view->core);
@@ -320,6 +410,8 @@ static void write_impact(const struct notify_message *m, char text[LINE_SIZE])
         return;
     for (uint32_t i = 0; i < m->due->count; i++)
         mark_services(m->view, problem_at(m, i), is_concerned);
+    for (int32_t i = 0; i < count && m->receiver->n_select > 0; i++)
+        is_concerned[i] = is_concerned[i] && is_of_receiver(m, i);
     view_describe_impact(m->view, is_concerned, text);
     free(is_concerned);
 }
@@ -333,7 +425,8 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
     notice->items = items;
     notice->item_total = m->due->count;
     notice->ended_total = m->due->ended;
-    notice->has_fewer_items = m->due->has_fewer_items;
+    notice->has_improved = m->due->has_improved;
+    notice->closes_former = m->due->closes_former;
     notice->item_count = 0;
     for (uint32_t i = 0; i < m->due->count && notice->item_count < NOTICE_ITEMS_MAX; i++)
         if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)
@@ -355,12 +448,14 @@ void notify_message_link(const struct notify_message *m, const struct ticket_key
     const struct core *core = m->view->core;
     char path[TICKET_TEXT_SIZE + 16] = "/ack?link=";
     uint64_t first = UINT64_MAX, last = 0;
-    if (key->lifetime_ms == 0 || core->rules < RULES_TICKETS)
+    if (key->lifetime_ms == 0 || core->rules < RULES_TICKETS ||
+        m->due->kind == NOTICE_ACKNOWLEDGEMENT)
         return;
     for (uint32_t i = 0; i < m->due->count - m->due->ended && i < NOTICE_ITEMS_MAX; i++) {
         const char *name = problem_at(m, i)->object;
         const struct notified_problem *told = told_of(m, problem_at(m, i));
-        uint64_t incident = told == NULL ? m->due->incident : told->incident;
+        uint64_t incident = told == NULL || told->is_missed || m->due->reassigns ? m->due->incident
+                                                                                 : told->incident;
         struct object object;
         if ((object_find(core, name, &object) && object_cannot_be_silenced(core, &object)) ||
             (core->rules < RULES_HEALTH && is_view_only(core, name)))
@@ -384,13 +479,14 @@ struct record_item {
     char name[ID_SIZE], text[TEXT_SIZE];
 };
 
-static enum impact impact_of(const struct notify_message *m, const struct notify_problem *problem)
+static enum notified_target target_of(const struct notify_message *m,
+                                      const struct notify_problem *problem)
 {
     const struct finding *f = notify_finding_of(m->view, problem);
     if (f == NULL || problem->state != STATE_CRITICAL)
-        return IMPACT_UNRECORDED;
-    return f->is_of_check && view_check_serves(m->view->core, f->check) ? IMPACT_SERVES
-                                                                        : IMPACT_OUTAGE;
+        return TARGET_UNRECORDED;
+    return f->is_of_check && view_check_serves(m->view->core, f->check) ? TARGET_SERVES
+                                                                        : TARGET_FAILS;
 }
 
 /* Only what a message can list keeps its text, so that the entry stays small. */
@@ -420,28 +516,40 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
     to->details.news_ms = problem->news_ms;
     to->details.failing_items = problem->items.failing;
     to->details.critical_items = problem->items.critical;
-    to->details.only_items = m->due->has_fewer_items;
-    to->details.impact = impact_of(m, problem);
+    to->details.only_items = m->due->has_improved;
+    to->details.impact = target_of(m, problem);
     to->details.view_only = is_view_only(m->view->core, problem->object);
 }
 
-/* What is handled is only mentioned: if it has become worse, that is still news later. */
+/* A partial recovery only mentions what lasts. If that is handled or has become worse, its news is
+ * still owed. */
+static bool is_only_mentioned(const struct notify_message *m, uint32_t i)
+{
+    const struct notify_problem *problem = problem_at(m, i);
+    if (is_over(m, i) || m->due->has_improved || m->due->kind == NOTICE_ACKNOWLEDGEMENT)
+        return false;
+    return notify_is_handled(m->receiver, problem) || notify_is_mute(problem) ||
+           (m->due->ended > 0 && m->receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER &&
+            notify_has_news(m->receiver, told_of(m, problem), problem, m->view->now_wall_ms));
+}
+
 Ephor__Notification *notify_message_record(const struct notify_message *m)
 {
     Ephor__Notification told = EPHOR__NOTIFICATION__INIT, *copy = NULL;
     struct record_item *items = calloc(m->due->count + 1, sizeof(*items));
     told.items = calloc(m->due->count + 1, sizeof(Ephor__NotifiedItem *));
     for (uint32_t i = 0; items != NULL && told.items != NULL && i < m->due->count; i++) {
-        const struct notify_problem *problem = problem_at(m, i);
-        if (!is_over(m, i) && !m->due->has_fewer_items &&
-            (notify_is_handled(m->receiver, problem) || notify_is_mute(problem)))
+        if (m->due->closes_former || is_only_mentioned(m, i))
             continue;
         fill_record(m, i, &items[i]);
         told.items[told.n_items++] = &items[i].item;
     }
     told.receiver = m->receiver->name;
     told.number = m->due->number;
-    told.reminder = m->due->kind == NOTICE_REMINDER;
+    told.acknowledges = m->due->kind == NOTICE_ACKNOWLEDGEMENT;
+    told.reminder = m->due->kind == NOTICE_REMINDER || told.acknowledges || m->due->closes_former;
+    told.reassigns = m->due->reassigns;
+    told.closes_former = m->due->closes_former;
     if (m->view->core->rules >= RULES_TRUTHFUL)
         told.incident = m->due->incident;
     if (items != NULL && told.items != NULL)

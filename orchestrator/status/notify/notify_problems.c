@@ -1,16 +1,14 @@
 #include "orchestrator/status/notify/notify_problems.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/shared_cause.h"
-#include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/notify/notify_audience.h"
 #include "orchestrator/status/notify/notify_recheck.h"
-#include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/problems/ending.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
 
@@ -74,12 +72,10 @@ static void find_reasons(const struct view *view, const struct finding *f,
                          struct notify_problem *problem)
 {
     struct observed newest;
-    char text[TEXT_SIZE];
     int32_t check = f->check != NONE ? f->check : notify_check_of(view->core, &f->about);
     bool is_seen = check != NONE && view_result(view, check, &newest);
-    problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
-    if (f->kind != FINDING_SERVICE || !view_flaps(view, f->about.service, text))
-        problem->state_wall_ms = problem->since_wall_ms;
+    if (!finding_flaps(view, f) && f->state != STATE_UNKNOWN) /* The state dates what was known. */
+        problem->state_wall_ms = problem->course.since_wall_ms;
     problem->is_unconnected = f->check != NONE && view_cannot_connect(view, f->check);
     problem->news_ms = f->check == NONE ? 0 : check_news_ms(view->core, f->check, true);
     problem->major_news_ms = f->check == NONE ? 0 : check_news_ms(view->core, f->check, false);
@@ -99,12 +95,9 @@ static void find_reasons(const struct view *view, const struct finding *f,
     if (f->about.service == NONE || is_of_certificate)
         return;
     /* No result of a check will ever confirm a problem such as an expired address. */
-    problem->inhibited_by = cause_of(view, f->about.service, f->check, problem->since_wall_ms,
-                                     is_seen && f->check != NONE ? &newest : NULL);
-    int32_t vip = f->kind == FINDING_SERVICE ? view_lost_vip(view->core, f->about.service) : NONE;
-    int32_t holder = vip == NONE ? NONE : core_vip(view->core, vip)->holder;
-    if (holder != NONE && node_is_unreachable(core_node(view->core, holder)))
-        problem->lost_holder = core_node(view->core, holder)->name;
+    problem->inhibited_by =
+        cause_of(view, f->about.service, f->check, problem->course.since_wall_ms,
+                 is_seen && f->check != NONE ? &newest : NULL);
 }
 
 static bool is_spoken_for(const struct view *view, const struct finding *f)
@@ -136,6 +129,7 @@ static void read_finding(const struct view *view, const struct finding *f, uint3
                          struct notify_problem *problem)
 {
     *problem = (struct notify_problem){.state = f->state,
+                                       .course = course_of_finding(view, f),
                                        .service = f->about.service,
                                        .node = f->about.node,
                                        .quiet = f->quiet,
@@ -151,12 +145,19 @@ static void read_finding(const struct view *view, const struct finding *f, uint3
     notify_find_audience(view, f, problem);
     if (object_exists(&f->about))
         find_reasons(view, f, problem);
+    problem->course.failing_items = problem->items.failing;
+    problem->course.critical_items = problem->items.critical;
+    problem->course.subsumed = notify_is_mute(problem)                  ? SUBSUMED_FOR_ALL
+                               : problem->dependence == DEPENDENCE_FULL ? SUBSUMED_FOR_SOME
+                                                                        : SUBSUMED_NOT;
 }
 
 void notify_problem_of(const struct view *view, const struct finding *f,
                        struct notify_problem chain[NOTIFY_CHAIN_MAX])
 {
     read_finding(view, f, NOTIFY_NO_SOURCE, &chain[0]);
+    Ephor__ProblemCourse last = course_recall(view, chain[0].object);
+    course_continue(&chain[0].course, &last, view);
     for (int k = 1; k < NOTIFY_CHAIN_MAX && f->cause != NONE; k++) {
         f = &view->findings[f->cause];
         read_finding(view, f, NOTIFY_NO_SOURCE, &chain[k]);
@@ -197,9 +198,9 @@ static int by_object(const void *a, const void *b)
     int order = strcmp(x->object, y->object);
     if (order == 0)
         order = notify_is_mute(x) - notify_is_mute(y);
-    if (order != 0 || x->state == y->state)
-        return order != 0 ? order : (x->source > y->source) - (x->source < y->source);
-    return state_is_worse(x->state, y->state) ? -1 : 1;
+    if (order == 0)
+        order = (int)y->course.gravity - (int)x->course.gravity;
+    return order != 0 ? order : (x->source > y->source) - (x->source < y->source);
 }
 
 static struct notify_problem *find(const struct notify_problems *problems, uint32_t count,
@@ -247,117 +248,72 @@ static void link_causes(struct notify_problems *problems, const struct view *vie
     }
 }
 
-/* Is a warning of this target all that its checks report under their own keys? A standby that
- * became active has none, and is the problem of its service now. */
-static bool only_checks_warn(const struct view *view, const struct object *about)
+/* The last look is ahead of the log, or the log cannot take records. */
+static Ephor__ProblemCourse recall(const struct view *view, const struct notify_problems *before,
+                                   const char *key)
 {
-    const struct core *core = view->core;
-    int32_t check = about->member == NONE
-                        ? NONE
-                        : view_main_check(core, core_member(core, about->member)->checks);
-    return check == NONE || !check_has_power(core_check(core, check)) ||
-           notifications_find_notified(&view->feed->machine.notifications,
-                                       core_check_id(core, core_check(core, check))) != NULL;
+    const struct notify_problem *last = find(before, before->count, key);
+    return last != NULL ? last->course : course_recall(view, key);
 }
 
-/* What is no problem of its own any more may still not be well, under another key. */
-static void judge_ended(const struct view *view, struct notify_problem *ended)
+static void continue_courses(struct notify_problems *problems, const struct view *view,
+                             const struct notify_problems *before)
 {
-    struct object about = {.service = NONE, .node = NONE};
-    if (view->core == NULL || !object_find(view->core, ended->object, &about))
-        return;
-    ended->service = about.service;
-    ended->node = about.node;
-    ended->state = about.seat == 0 && (about.vip == NONE || about.check != NONE)
-                       ? object_state(view->core, &about)
-                       : STATE_OK;
-    if (about.check == NONE && ended->state == STATE_WARNING && only_checks_warn(view, &about))
-        ended->state = STATE_OK;
-    if (about.check != NONE && about.member != NONE && core_is_idle(view->core, about.member))
-        ended->state = STATE_OK; /* the service has moved, and is stopped there */
-    if (about.check != NONE && site_excuses_check(view->core, core_check(view->core, about.check)))
-        ended->state = STATE_OK;
-    if (ended->state == STATE_OK && about.service != NONE && about.node == NONE &&
-        pool_is_unsteady(view->core, core_service(view->core, about.service)))
-        ended->state = STATE_WARNING;
-    if (about.service != NONE && core_service(view->core, about.service)->is_stopped)
-        ended->state = STATE_OK;
-    ended->dependence = ended->state == STATE_OK ? DEPENDENCE_NONE : DEPENDENCE_MUTE;
+    enum { OLD_MS = 60000 };
+    for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
+        Ephor__ProblemCourse last = recall(view, before, p->object);
+        course_continue(&p->course, &last, view);
+        /* An old problem that the last look did not have was a part of another one until now. */
+        if (last.state == STATE_OK && before->list != NULL &&
+            view->now_wall_ms - p->course.since_wall_ms > OLD_MS)
+            p->course.alone_wall_ms = view->now_wall_ms;
+    }
 }
 
-/* Of which somebody was told, and which are no problems any more. */
-static void add_ended(struct notify_problems *problems, const struct view *view)
+/* While results are missing after a restart, the course of a problem stands still. */
+static void add_absent(struct notify_problems *problems, const struct view *view,
+                       const struct notify_problems *before, const char *key)
+{
+    Ephor__ProblemCourse last = recall(view, before, key);
+    struct object about;
+    Ephor__ProblemCourse next = course_of_absence(view, key, &last, &about);
+    struct notify_problem *absent = &problems->list[problems->count++];
+    *absent = (struct notify_problem){.state = (enum state)next.state,
+                                      .service = about.service,
+                                      .node = about.node,
+                                      .dependence = next.state == STATE_OK ? DEPENDENCE_NONE
+                                                                           : DEPENDENCE_MUTE,
+                                      .inhibited_by = NONE,
+                                      .source = NOTIFY_NO_SOURCE};
+    text_copy(absent->object, sizeof(absent->object), key);
+    course_continue(&next, &last, view);
+    absent->course = absent->state == STATE_UNKNOWN ? last : next;
+}
+
+/* Adds the problems that the view no longer shows, but that are open or known to a receiver. */
+static void add_all_absent(struct notify_problems *problems, const struct view *view,
+                           const struct notify_problems *before)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
+    const struct problem_records *records = &view->feed->machine.problems;
     uint32_t count = problems->count;
     for (uint32_t r = 0; r < notifications->receiver_count; r++) {
         const struct notified_receiver *receiver = &notifications->receivers[r];
         for (uint32_t i = 0; i < receiver->count; i++) {
-            const char *object = receiver->problems[i].object;
-            if (find(problems, count, object) != NULL ||
-                notifications_find_notified(notifications, object) != &receiver->problems[i])
-                continue;
-            struct notify_problem *ended = &problems->list[problems->count++];
-            *ended = (struct notify_problem){
-                .service = NONE, .node = NONE, .inhibited_by = NONE, .source = NOTIFY_NO_SOURCE};
-            text_copy(ended->object, sizeof(ended->object), object);
-            judge_ended(view, ended);
+            const char *key = receiver->problems[i].object;
+            if (find(problems, count, key) == NULL &&
+                notifications_find_notified(notifications, key) == &receiver->problems[i])
+                add_absent(problems, view, before, key);
         }
+    }
+    for (uint32_t i = 0; i < records->count; i++) {
+        const char *key = records->list[i]->key;
+        if (records->list[i]->course->state != STATE_OK && find(problems, count, key) == NULL &&
+            notifications_find_notified(notifications, key) == NULL)
+            add_absent(problems, view, before, key);
     }
     if (problems->count > count)
         merge(problems);
-}
-
-static bool depends(const struct notify_problem *problem)
-{
-    return problem->dependence >= DEPENDENCE_FULL || problem->is_recovering;
-}
-
-static bool is_planned(const struct notify_problem *problem)
-{
-    return problem->quiet == QUIET_DOWNTIME || problem->quiet == QUIET_MAINTENANCE;
-}
-
-/* A check that reports again what it did before the outage of its node has not become worse. */
-static void date_changes(struct notify_problem *problem, const struct notify_problem *last,
-                         int64_t now_wall_ms)
-{
-    bool is_worse = state_is_worse(problem->state, last->state) && !notify_is_mute(last) &&
-                    !notify_is_mute(problem);
-    bool is_better = state_is_worse(last->state, problem->state);
-    problem->worse_wall_ms = is_worse ? now_wall_ms : is_better ? 0 : last->worse_wall_ms;
-    problem->better_wall_ms = is_better ? now_wall_ms : last->better_wall_ms;
-    bool has_same_items = problem->items.failing == last->items.failing &&
-                          problem->items.critical == last->items.critical;
-    problem->items_wall_ms = has_same_items ? last->items_wall_ms : now_wall_ms;
-    problem->recheck_wall_ms =
-        is_planned(last) && !is_planned(problem) ? now_wall_ms : last->recheck_wall_ms;
-    problem->unacked_wall_ms = last->quiet == QUIET_ACKNOWLEDGED && problem->quiet == QUIET_NOT
-                                   ? now_wall_ms
-                                   : last->unacked_wall_ms;
-    problem->alone_wall_ms =
-        depends(last) && (!depends(problem) || notify_is_mute(last) > notify_is_mute(problem))
-            ? now_wall_ms
-            : last->alone_wall_ms;
-}
-
-/* When what the state does not date was seen first; a state that got worse began with the better
- * one. */
-static void date(struct notify_problems *problems, const struct notify_problems *before,
-                 int64_t now_wall_ms)
-{
-    for (uint32_t i = 0; i < problems->count; i++) {
-        struct notify_problem *problem = &problems->list[i];
-        const struct notify_problem *last = find(before, before->count, problem->object);
-        bool is_same = last != NULL && (last->state == STATE_OK) == (problem->state == STATE_OK);
-        if (is_same &&
-            (problem->since_wall_ms == 0 || last->since_wall_ms < problem->since_wall_ms))
-            problem->since_wall_ms = last->since_wall_ms;
-        if (problem->since_wall_ms == 0 || problem->since_wall_ms > now_wall_ms)
-            problem->since_wall_ms = now_wall_ms;
-        if (is_same)
-            date_changes(problem, last, now_wall_ms);
-    }
 }
 
 const struct notify_problem *notify_problems_find(const struct notify_problems *problems,
@@ -398,6 +354,7 @@ static void add_certificate(struct notify_problems *problems, const struct view 
         return;
     struct notify_problem *problem = &problems->list[problems->count++];
     *problem = (struct notify_problem){.state = from->state,
+                                       .course = course_of_state(from->state),
                                        .source = view->problem_total,
                                        .inhibited_by = NONE,
                                        .service = NONE,
@@ -406,17 +363,20 @@ static void add_certificate(struct notify_problems *problems, const struct view 
     notify_find_audience(view, NULL, problem);
     const struct silence *silence = notifications_silence_by_name(
         &view->feed->machine.notifications, from->object, view->now_wall_ms);
-    problem->quiet = silence_quiet(silence);
+    Ephor__ProblemCourse last = course_recall(view, from->object), course = problem->course;
+    course_continue(&course, &last, view);
+    problem->course.quiet = problem->quiet = silence_quiet(silence);
     problem->is_worse_than_known = problem->quiet == QUIET_ACKNOWLEDGED &&
                                    from->state == STATE_CRITICAL &&
-                                   view_was_minor_at(view, from->object, silence);
+                                   view_wall_ms(view, course.raised_ms) > silence->since_wall_ms;
 }
 
 bool notify_problems_init(struct notify_problems *problems, const struct view *view,
                           const struct notify_problems *before)
 {
     const struct notifications *notifications = &view->feed->machine.notifications;
-    uint32_t room = view->problem_total + notifications->told_count;
+    uint32_t room =
+        view->problem_total + notifications->told_count + view->feed->machine.problems.count;
     *problems = (struct notify_problems){.list = calloc(room + 1, sizeof(problems->list[0]))};
     if (problems->list == NULL)
         return false;
@@ -424,9 +384,9 @@ bool notify_problems_init(struct notify_problems *problems, const struct view *v
         add_problem(problems, view, i);
     add_certificate(problems, view);
     merge(problems);
-    add_ended(problems, view);
+    continue_courses(problems, view, before);
+    add_all_absent(problems, view, before);
     link_causes(problems, view);
-    date(problems, before, view->now_wall_ms);
     notify_mark_unconfirmed(problems, view);
     return true;
 }

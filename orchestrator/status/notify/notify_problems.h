@@ -16,8 +16,9 @@ struct notify_problems {
     struct problem certificate; /* of this controller; its source follows those of the view */
 };
 
-/* Takes all findings of the view, however few of them it has described. before: the last look, for
- * what the state does not date; may be empty. False: out of memory. */
+/* Takes all findings of the view, however few of them it has described. Their courses continue
+ * those of `before`, the last look, which may be empty, or else those in the log. False: out of
+ * memory. */
 bool notify_problems_init(struct notify_problems *problems, const struct view *view,
                           const struct notify_problems *before);
 void notify_problems_close(struct notify_problems *problems);

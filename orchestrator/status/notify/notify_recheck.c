@@ -8,7 +8,7 @@
 int32_t notify_check_to_repeat(const struct view *view, const struct notify_problem *problem)
 {
     const struct finding *f = notify_finding_of(view, problem);
-    if (f == NULL || problem->recheck_wall_ms == 0 || problem->rests)
+    if (f == NULL || problem->course.unplanned_wall_ms == 0 || problem->rests)
         return NONE;
     return f->kind == FINDING_NODE ? finding_silent_check(view, f) : f->check;
 }
@@ -31,12 +31,13 @@ static void exempt_passive(struct notify_problems *problems, const struct view *
 {
     bool *is_passive = NULL;
     for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
-        int32_t check =
-            p->recheck_wall_ms == view->now_wall_ms ? notify_check_to_repeat(view, p) : NONE;
+        int32_t check = p->course.unplanned_wall_ms == view->now_wall_ms
+                            ? notify_check_to_repeat(view, p)
+                            : NONE;
         if (check != NONE && is_passive == NULL)
             is_passive = find_passive_checks(view);
         if (check != NONE && is_passive != NULL && is_passive[check])
-            p->recheck_wall_ms = 0;
+            p->course.unplanned_wall_ms = 0;
     }
     free(is_passive);
 }
@@ -46,7 +47,7 @@ static void exempt_passive(struct notify_problems *problems, const struct view *
 static bool awaits_result(const struct view *view, const struct notify_problem *problem)
 {
     enum { ELSEWHERE_MS = 10000, AWAITED_MS = 120000 };
-    int64_t age_ms = view->now_wall_ms - problem->recheck_wall_ms;
+    int64_t age_ms = view->now_wall_ms - problem->course.unplanned_wall_ms;
     int32_t check =
         age_ms < 0 || age_ms >= AWAITED_MS ? NONE : notify_check_to_repeat(view, problem);
     struct observed result;
@@ -54,7 +55,7 @@ static bool awaits_result(const struct view *view, const struct notify_problem *
         return false;
     if (!view_result(view, check, &result))
         return age_ms < ELSEWHERE_MS;
-    return result.started_wall_ms < problem->recheck_wall_ms ||
+    return result.started_wall_ms < problem->course.unplanned_wall_ms ||
            state_is_worse((enum state)core_check(view->core, check)->verdict,
                           (enum state)result.state);
 }
@@ -64,5 +65,5 @@ void notify_mark_unconfirmed(struct notify_problems *problems, const struct view
     exempt_passive(problems, view);
     for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++)
         for (const struct notify_problem *c = p; c != NULL && !p->is_unconfirmed; c = c->cause)
-            p->is_unconfirmed = p->recheck_wall_ms != 0 && awaits_result(view, c);
+            p->is_unconfirmed = p->course.unplanned_wall_ms != 0 && awaits_result(view, c);
 }

@@ -6,9 +6,9 @@
  *   1  after it has been as bad as `severity` for `after`; one that ends before is never told
  *   2  with all that begin meanwhile, in one message: for these it waits, `group_wait` at most
  *   3  at most one message in each `group_wait`, however much happens
- *   4  at once when it gets worse than was told, but like one that begins if its check gets no
- *      connection; that it gets better is no news; when it is as bad
- *      again after that, or has news (check_news.h), like one that begins
+ *   4  at once when it gets worse than was told, but like one that begins if it is unknown or
+ *      its check gets no connection; when its impact grows, it is as bad
+ *      again after it got better, or has news (check_news.h), like one that begins
  *   5  again after each `repeat`, with all that lasts, as a reminder; not while nobody asks whether
  *      it does, outside of the hours of its check; nor is anybody told then of what is not known
  *   6  not while it is acknowledged, in downtime or in maintenance, or is being checked again after
@@ -20,14 +20,17 @@
  *   8  only if it is as bad as `severity`, and about what is selected
  *   9  when it is over, or no longer as bad as `severity`: whoever was told of it hears that,
  *      whatever was asked for since; at once when all of an incident is over, else what is over
- *      after `group_wait`; likewise when fewer items of a host are as bad as `severity`
- *  10  in the incident of its cause, or of other consequences of that, if there is one
+ *      after `group_wait`; likewise when it is no longer critical, or fewer items of a host are as
+ *      bad as `severity`; also if its first message could not be delivered
+ *  10  in a new incident, unless it belongs to an event of which the receiver knows
+ *      (notify_incidents.c)
  *  11  not in its first seconds if it is about discovered nodes, whose source is read again then
+ *  12  when it is acknowledged, if the receiver was told of it
  * A receiver with a longer `after` is an escalation: it hears of what nobody has acknowledged. */
 #ifndef STATUS_NOTIFY_RULES_H
 #define STATUS_NOTIFY_RULES_H
 
-#include "orchestrator/machine/notifications.h"
+#include "orchestrator/machine/problem_records.h"
 #include "orchestrator/status/notify/delivery.h"
 
 enum dependence { /* is a consequence news to a receiver that hears of one of its causes? */
@@ -39,34 +42,27 @@ enum dependence { /* is a consequence news to a receiver that hears of one of it
 };
 
 struct notify_problem {
-    char object[ID_SIZE];   /* finding_key; of several problems with one key, this is the worst */
-    enum state state;       /* OK: it is over, and somebody may not know that */
-    int64_t since_wall_ms;  /* when it began; OK: when it was over */
-    int64_t state_wall_ms;  /* when it reached its state, as far as that is dated; else 0 */
-    int64_t worse_wall_ms;  /* when it was last seen to get worse; 0: it was not */
-    int64_t better_wall_ms; /* likewise */
-    int64_t alone_wall_ms;  /* likewise, to cease to depend on a cause */
+    char object[ID_SIZE]; /* finding_key; of several problems with one key, this is the worst */
+    enum state state;     /* OK: it is over, and somebody may not know that */
+    Ephor__ProblemCourse course;
+    int64_t state_wall_ms;         /* when it reached its state, as far as that is dated; else 0 */
     int64_t news_ms, news_wall_ms; /* check_news_ms, by both clocks */
     int64_t major_news_ms;         /* without warnings within a critical result */
     bool is_news_minor;            /* See struct finding. */
     int64_t earlier_news_ms;       /* of the items before those */
     struct item_tally items;
-    int64_t items_wall_ms;    /* when these numbers were last seen to change, or 0 */
-    int64_t recheck_wall_ms;  /* when its downtime or maintenance was seen to have ended, or 0 */
-    int64_t unacked_wall_ms;  /* when its acknowledgement was seen to have ended, or 0 */
-    bool is_unconfirmed;      /* Its check, or that of a cause, has not confirmed it since then. */
-    int32_t service, node;    /* what it is about; NONE */
-    enum quiet quiet;         /* why nobody is told */
-    bool is_worse_than_known; /* QUIET_ACKNOWLEDGED: it began or became critical since */
+    bool is_unconfirmed;                /* No check has confirmed it since its downtime ended. */
+    int32_t service, node;              /* what it is about; NONE */
+    enum quiet quiet;                   /* why nobody is told */
+    bool is_worse_than_known;           /* QUIET_ACKNOWLEDGED: it began or became critical since */
     const struct notify_problem *cause; /* NULL: it has none */
     enum dependence dependence;
     bool is_recovering; /* its cause was repaired, and it has not been checked since */
     bool
         is_unconnected; /* its check gets no connection, which may be due to a cause not yet seen */
-    int32_t inhibited_by;    /* service that is down, or NONE */
-    const char *lost_holder; /* the node on which its address has expired; NULL: there is none */
-    bool rests;              /* nobody asks now whether it lasts */
-    int64_t reread_ms;       /* A source may report within this time that it is a scale-down. */
+    int32_t inhibited_by; /* service that is down, or NONE */
+    bool rests;           /* nobody asks now whether it lasts */
+    int64_t reread_ms;    /* A source may report within this time that it is a scale-down. */
     bool is_notified_once;
     uint32_t source;               /* its place on the status page */
     bool spares_teams;             /* See notify_audience.h. */
@@ -91,9 +87,12 @@ struct notify_due {
     uint64_t incident; /* number of the first message about it */
     uint32_t *items;   /* places of problems, worst first; room for all, given by the caller */
     const bool *is_relevant; /* of each problem, given by the caller; NULL: all are */
+    bool has_records;        /* The caller says whether the log has RULES_PROBLEMS. */
+    bool reassigns;     /* Problems that the receiver knows leave their incidents for this one. */
+    bool closes_former; /* See struct notice. */
     uint32_t count;
     uint32_t ended;       /* the last so many of them are over, for this receiver */
-    bool has_fewer_items; /* See struct notice. */
+    bool has_improved;    /* See struct notice. */
     int64_t next_wall_ms; /* nothing is owed before; INT64_MAX: not by time alone */
 };
 
@@ -102,6 +101,10 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
                  const struct notify_problem *problems, uint32_t count, struct notify_time now,
                  struct notify_due *due);
 
+/* Is this receiver owed a message that says more than that the problem lasts? */
+bool notify_has_news(const Ephor__Receiver *receiver, const struct notified_problem *told,
+                     const struct notify_problem *problem, int64_t now_wall_ms);
+
 /* Rules 3 and 7: the earliest time for its next message. */
 int64_t notify_allowed_ms(const Ephor__Receiver *receiver, const struct notified_receiver *record,
                           struct notify_time now);
@@ -109,7 +112,7 @@ int64_t notify_allowed_ms(const Ephor__Receiver *receiver, const struct notified
 /* Rule 6: is it acknowledged, in downtime or in maintenance, as far as this receiver goes? */
 bool notify_is_handled(const Ephor__Receiver *receiver, const struct notify_problem *problem);
 
-/* Since when it is in its state. */
+/* Since when it is in its state, or has been over. */
 int64_t notify_state_since_ms(const struct notify_problem *problem);
 
 /* The end of its chain of causes; itself if it has none. */

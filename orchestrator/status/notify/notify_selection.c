@@ -58,7 +58,7 @@ static void mark_chain(struct notify_selection *selection, const struct selectio
     for (uint32_t i = chains->first[object + 1]; i != 0; i = chains->next[i - 1]) {
         const struct notify_problem *p = &selection->problems->list[i - 1];
         if (notify_state_since_ms(p) >= oldest_ms || p->news_wall_ms >= oldest_ms ||
-            p->alone_wall_ms >= oldest_ms || p->recheck_wall_ms >= oldest_ms)
+            p->course.alone_wall_ms >= oldest_ms || p->course.unplanned_wall_ms >= oldest_ms)
             mark(selection, i - 1);
     }
 }

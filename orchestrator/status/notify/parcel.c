@@ -98,6 +98,7 @@ void parcel_end(struct parcel *parcel, int err, bool may_help, const char *fmt, 
         *c = (char)(*c == '\n' || *c == '\t' ? ' ' : *c);
     parcel_remove(delivery, parcel);
     bool is_rest = parcel->is_rest;
+    delivery->asked_pause_ms = parcel->asked_pause_ms;
     if (is_rest && err != ERR_OK) {
         free(parcel->is_refused); /* all of them are left */
         parcel->is_refused = NULL;
@@ -107,6 +108,11 @@ void parcel_end(struct parcel *parcel, int err, bool may_help, const char *fmt, 
     timer_start(delivery->next, 0, 0);
     if (!is_rest)
         delivery->done(delivery->data, number, err, may_help, text);
+}
+
+int64_t delivery_asked_pause_ms(const struct delivery *delivery)
+{
+    return delivery->asked_pause_ms;
 }
 
 /* At the end of those that wait. NULL: out of memory. */
@@ -202,6 +208,10 @@ static void on_answer(void *data, const struct http_answer *answer)
                   size < answer->body_size ? size : answer->body_size);
     const char *colon = said[0] != '\0' ? ": " : "";
     bool may_help = answer->status == 429 || answer->status == 408 || answer->status >= 500;
+    if (answer->err == ERR_OK && may_help)
+        parcel->asked_pause_ms =
+            1000 *
+            (answer->retry_after_s < ASKED_PAUSE_MAX_S ? answer->retry_after_s : ASKED_PAUSE_MAX_S);
     if (answer->err != ERR_OK)
         parcel_end(parcel, answer->err, answer->err != ERR_INVALID || answer->is_connected, "%s",
                    answer->text);

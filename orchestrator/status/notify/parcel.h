@@ -15,6 +15,8 @@ enum { /* of recipients that were refused */
        RESTS_MAX = 8, /* of a receiver */
 };
 
+enum { ASKED_PAUSE_MAX_S = 3600 }; /* A wrong header must not silence a receiver for days. */
+
 struct run;     /* of a command */
 struct reading; /* of a template's file */
 
@@ -30,6 +32,7 @@ struct parcel { /* a message on its way */
     int64_t since_ms; /* of these: when that was; monotonic */
     int64_t due_ms;   /* not before; monotonic */
     uint32_t tries;
+    int64_t asked_pause_ms; /* by Retry-After */
     char why[TEXT_SIZE];
     bool *is_refused; /* of each recipient; NULL: not known */
     char *secret; /* text of the receiver's secret file, "" if it names none; there once begun */
@@ -55,8 +58,9 @@ struct delivery {
     struct secret_text {
         char *path, *text;
         size_t size;
-    } *secrets;
+    } * secrets;
     size_t secret_count;
+    int64_t asked_pause_ms; /* See delivery_asked_pause_ms. */
 };
 
 void parcel_wipe(char *text, size_t size);

@@ -125,8 +125,6 @@ void notifications_each_recipient(const struct view *view, const struct finding 
     struct notify_problem chain[NOTIFY_CHAIN_MAX];
     char text[LINE_SIZE];
     notify_problem_of(view, f, chain);
-    if (chain[0].since_wall_ms == 0)
-        chain[0].since_wall_ms = view->now_wall_ms;
     size_t count = policy == NULL ? 0 : policy->n_receivers;
     uint32_t selected = 0;
     for (size_t r = 0; r < count; r++) {

@@ -160,9 +160,9 @@ static bool has_key_of_check(const struct view *view, int32_t i, const char *row
     if (!check_has_power(check))
         return own != NULL || of_row == NULL || of_row->since_wall_ms != 0;
     if (own != NULL)
-        return own->impact != IMPACT_SERVES || !view_check_fails(view->core, i);
+        return own->target != TARGET_SERVES || !view_check_fails(view->core, i);
     if (check->is_urgent && of_row != NULL)
-        return of_row->state != STATE_CRITICAL || of_row->impact == IMPACT_OUTAGE;
+        return of_row->state != STATE_CRITICAL || of_row->target == TARGET_FAILS;
     return of_row == NULL && view_check_serves(view->core, i);
 }
 

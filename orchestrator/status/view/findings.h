@@ -1,9 +1,10 @@
 /* Everything that is wrong, in a few bytes each, so that thousands of problems can be grouped,
  * counted and sorted; only those that are shown get a text (problem_text.c).
  *
- *   own_problems.c, findings.c → problem_causes.c → problem_handling.c → view.c sorts them
+ *   own_problems.c, findings.c → problem_causes.c → problems/handling.c → view.c sorts them
  *
- * The result depends on the state, the latest results and the time alone. tests/problems/ checks
+ * The result depends on the state, which includes the records of problems, on the latest results,
+ * and on the time. tests/problems/ checks
  * its rules with random installations and faults. */
 #ifndef STATUS_VIEW_FINDINGS_H
 #define STATUS_VIEW_FINDINGS_H
@@ -60,7 +61,7 @@ struct finding {
     uint32_t consequences;  /* of a root */
     uint32_t services_down; /* among those consequences */
     bool is_recovering;     /* FINDING_REPAIRED, or a consequence of one */
-    /* problem_handling.c */
+    /* problems/handling.c */
     enum quiet quiet;
     const struct silence *silence; /* NULL: none, maintenance, or a summary of handled problems */
     bool is_new_since_ack;         /* it began or became worse after the acknowledgement */
@@ -115,9 +116,6 @@ static inline bool finding_is_service_outage(const struct finding *f)
 {
     return f->down_ms != NEVER_MS;
 }
-
-/* Had receivers been notified of this problem, but not as critical, when it was acknowledged? */
-bool view_was_minor_at(const struct view *view, const char *key, const struct silence *ack);
 
 static inline bool finding_is_handled(const struct finding *finding)
 {

@@ -2,6 +2,7 @@
  * again, or each repair would look like many new problems. */
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/view/problem_links.h"
 
@@ -153,7 +154,7 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
             shared_cause_is_unrelated(l->core, service, ties[t], symptom.check))
             continue;
         bool is_down = view_service_fails(l->core, ties[t].other);
-        if (is_down && !is_older(symptom, other->state_since_ms))
+        if (is_down && !is_older(symptom, onset_of_service(l->core, other)))
             return l->service[ties[t].other];
         if (!is_down && awaits_check(l, symptom, other->back_ms) &&
             !was_seen_since(l->core, service, other->back_ms))

@@ -13,7 +13,7 @@
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/diagnosis/diagnose_text.h"
 #include "orchestrator/status/fleet/pool_problems.h"
-#include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/problems/course.h"
 #include "orchestrator/status/view/lease_wait.h"
 #include "orchestrator/status/view/policy_blame.h"
 #include "orchestrator/status/view/problem_links.h"
@@ -373,7 +373,7 @@ static void describe_service(const struct view *view, const struct finding *f,
         add_action(view, f, action_of_service(view, i), problem);
         pool_problems_advise(view, i, &problem->diagnosis);
     }
-    if (is_flapping)
+    if (is_flapping && finding_impact(view, f) != IMPACT_DOWN)
         append(problem, flaps);
     if (is_up)
         append_last_failure(view, i, NULL, problem);
@@ -507,6 +507,14 @@ static void append_share(const struct view *view, int32_t check, struct problem 
                                                 : problem_write_partial(core, check, text));
 }
 
+static int64_t find_recorded_begin(const struct view *view, const struct finding *f)
+{
+    char key[ID_SIZE];
+    const Ephor__ProblemRecord *record =
+        problem_records_find(&view->feed->machine.problems, finding_key(view, f, key));
+    return record == NULL || record->course->state == STATE_OK ? 0 : record->course->since_wall_ms;
+}
+
 void finding_describe(const struct view *view, const struct finding *f, struct problem *problem)
 {
     static void (*const describe[])(const struct view *, const struct finding *,
@@ -524,8 +532,11 @@ void finding_describe(const struct view *view, const struct finding *f, struct p
         problem->since_wall_ms = view_wall_ms(view, finding_since_ms(view, f));
         describe[f->kind](view, f, problem);
         policy_blame_in_text(view, f->check, problem);
-        append_share(view, f->check, problem);
+        if (!finding_flaps(view, f) && finding_impact(view, f) != IMPACT_DOWN)
+            append_share(view, f->check, problem);
         links_advise_certificate(view, f, &problem->diagnosis);
     }
     problem->finding = f;
+    if (problem->since_wall_ms == 0 || (f->down_ms == NEVER_MS && finding_flaps(view, f)))
+        problem->since_wall_ms = find_recorded_begin(view, f);
 }

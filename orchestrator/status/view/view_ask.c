@@ -3,6 +3,7 @@
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/machine/policy/policy_message.h"
+#include "orchestrator/status/problems/course.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
@@ -41,12 +42,25 @@ bool view_result(const struct view *view, int32_t check, struct observed *result
     return result->runs > 0 || view_rests(view, result);
 }
 
+/* Failures in a downtime still count for decisions, which no silence changes. */
+static uint32_t count_unplanned_flaps(const struct view *view, int32_t service)
+{
+    const struct service *s = core_service(view->core, service);
+    int64_t at_ms = real_time_now(view->core, view->now_wall_ms);
+    if (verdict_flaps(view->core, s, at_ms) == 0)
+        return 0;
+    struct budget falls = core_member_more(view->core, core_member(view->core, s->active))->falls;
+    int64_t excused_wall_ms = course_excused_wall_ms(view, service);
+    while (falls.count > 0 && view_wall_ms(view, falls.at_ms[falls.count - 1]) <= excused_wall_ms)
+        falls.count--;
+    return verdict_count_flaps(view->core, s, &falls, at_ms);
+}
+
 bool view_flaps(const struct view *view, int32_t service, char text[TEXT_SIZE])
 {
     const struct service *s = core_service(view->core, service);
     char window[32], quiet[32];
-    int64_t at_ms = real_time_now(view->core, view->now_wall_ms);
-    uint32_t count = verdict_flaps(view->core, s, at_ms);
+    uint32_t count = count_unplanned_flaps(view, service);
     if (count == 0 || stop_request_excuses(view->core, s))
         return false;
     uint32_t divisor = count < service_settings(s)->flaps_max ? FLAPS_QUICK_DIVISOR : 2;

@@ -81,6 +81,7 @@ struct http_answer {
     const char *cookies;   /* lines that end with a tab, the name, a tab and the value */
     const char *final_url; /* of the last redirect that was followed; "": none */
     const char *next_url;  /* of a redirect that was not followed; "": none */
+    int64_t retry_after_s; /* of the header Retry-After; 0: none */
     bool is_body_cut;
     bool is_proxied;
     bool is_stranger;  /* it speaks something else than HTTP: err is ERR_PROTOCOL, body what came */

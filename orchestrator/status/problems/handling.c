@@ -3,10 +3,9 @@
  * another check or item that begins to fail later. */
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/election.h"
-#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/tolerance.h"
-#include "orchestrator/status/view/findings.h"
+#include "orchestrator/status/problems/course.h"
 
 #include <stdlib.h>
 
@@ -16,32 +15,17 @@ bool finding_can_be_acknowledged(const struct view *view, const struct finding *
                                object_has_problem(view->core, &f->about));
 }
 
-enum known { KNOWN_NOT, KNOWN_BELOW_CRITICAL, KNOWN_AS_CRITICAL };
-
-/* What receivers had been notified of when it was acknowledged. */
-static enum known known_at(const struct view *view, const char *key, const struct silence *ack)
+/* Core time orders the two whatever the clocks have shown, but earlier rules stored only a date. */
+static bool is_after(const struct view *view, int64_t at_ms, const struct silence *ack)
 {
-    int64_t wall_ms = ack->since_wall_ms;
-    const struct notifications *notifications = &view->feed->machine.notifications;
-    enum known known = KNOWN_NOT;
-    const struct notified_problem *told;
-    for (uint32_t at = 0; (told = notifications_next_notified(notifications, key, &at)) != NULL;) {
-        if (told->first_wall_ms > wall_ms)
-            continue;
-        /* A later message about news leaves the rest of the problem acknowledged. */
-        int64_t critical_ms = told->critical_wall_ms != 0 && told->news_ms > ack->since_at_ms
-                                  ? told->critical_wall_ms
-                                  : told->last_wall_ms;
-        if (told->state == STATE_CRITICAL && critical_ms <= wall_ms)
-            return KNOWN_AS_CRITICAL;
-        known = KNOWN_BELOW_CRITICAL;
-    }
-    return known;
+    return ack->since_at_ms != 0 ? at_ms > ack->since_at_ms
+                                 : view_wall_ms(view, at_ms) > ack->since_wall_ms;
 }
 
-bool view_was_minor_at(const struct view *view, const char *key, const struct silence *ack)
+static bool has_begun_since(const struct view *view, const struct finding *f,
+                            const struct silence *ack)
 {
-    return known_at(view, key, ack) == KNOWN_BELOW_CRITICAL;
+    return is_after(view, finding_grave_ms(view, f), ack);
 }
 
 /* Earlier rules took a critical finding for an outage, so the upgrade gives it a new date. */
@@ -53,55 +37,40 @@ static bool was_outage_for(const struct view *view, const struct finding *f,
            health_of_check(view->core, f->check).serving == SERVING_YES;
 }
 
-/* A problem with a share of failures keeps its beginning when that share becomes critical. */
-static int64_t state_since_ms(const struct view *view, const struct finding *f)
+/* An acknowledged disk does not cover a later failure of SSH or of a service on its node. */
+static bool is_other_subject(const struct finding *f, const struct silence *ack)
 {
-    const struct check *check = f->check == NONE ? NULL : core_check(view->core, f->check);
-    int64_t since_ms = finding_since_ms(view, f);
-    bool has_grown = check != NULL && check->is_urgent &&
-                     onset_of_check(view->core, check) > since_ms &&
-                     core_check_more(view->core, check)->failing_percent > 0;
-    return has_grown ? onset_of_check(view->core, check) : since_ms;
+    bool is_on_node =
+        ack->about.service == NONE && (f->kind == FINDING_REACH || f->kind == FINDING_MEMBER);
+    return ack->is_view_only ||
+           (ack->about.check == NONE ? f->kind == FINDING_CHECK || is_on_node
+                                     : f->kind != FINDING_CHECK && !f->is_of_check);
 }
 
-/* Core time orders the two whatever the clocks have shown, but earlier rules stored only a date. */
-static bool has_begun_since(const struct view *view, const struct finding *f,
-                            const struct silence *ack)
-{
-    int64_t since_ms = state_since_ms(view, f);
-    return ack->since_at_ms != 0 ? since_ms > ack->since_at_ms
-                                 : view_wall_ms(view, since_ms) > ack->since_wall_ms;
-}
-
-/* is_inherited: it is the acknowledgement of a cause. For has_minor, see check_news_ms. */
+/* An acknowledgement covers a problem as grave as it had been by then. is_inherited: it is the
+ * acknowledgement of a cause. For has_minor, see check_news_ms. */
 static bool is_new_since(const struct view *view, const struct finding *f,
                          const struct silence *ack, bool is_inherited, bool has_minor)
 {
-    char text[TEXT_SIZE], key[ID_SIZE];
-    finding_key(view, f, key);
-    if (f->kind == FINDING_SERVICE && view_flaps(view, f->about.service, text))
-        return ack->about.check != NONE || view_was_minor_at(view, key, ack);
+    char key[ID_SIZE];
     /* What is behind a failed parent stops answering bit by bit, which is no news. */
     if ((f->cause != NONE && f->link == LINK_IMPLIED) ||
         (is_inherited && f->about.service == NONE && finding_is_behind_parent(view, f)))
         return false;
-    if (f->kind == FINDING_NOTE) /* It has no date. */
-        return f->state == STATE_CRITICAL && view_was_minor_at(view, key, ack);
-    if (f->check != NONE && check_news_ms(view->core, f->check, has_minor) > ack->since_at_ms)
+    if (f->check != NONE && check_news_ms(view->core, f->check, has_minor) > ack->since_at_ms &&
+        !finding_flaps(view, f))
         return true;
-    if (!has_begun_since(view, f, ack))
+    if (f->kind != FINDING_NOTE && !has_begun_since(view, f, ack))
         return false;
-    if (was_outage_for(view, f, ack))
-        return view_was_minor_at(view, key, ack) || view_was_minor_at(view, ack->object, ack);
+    Ephor__ProblemCourse course = course_of_finding(view, f);
+    Ephor__ProblemCourse last = course_recall(view, finding_key(view, f, key));
+    course_continue(&course, &last, view);
+    if (was_outage_for(view, f, ack) && course.since_wall_ms > ack->since_wall_ms)
+        return course_recall(view, ack->object).peak == GRAVITY_WARNING;
     if (f->state == STATE_CRITICAL)
-        return known_at(view, key, ack) != KNOWN_AS_CRITICAL;
-    /* An acknowledged disk does not cover a later failure of SSH or of a service on its node. */
-    bool is_on_node =
-        ack->about.service == NONE && (f->kind == FINDING_REACH || f->kind == FINDING_MEMBER);
-    bool is_other = ack->about.check == NONE ? f->kind == FINDING_CHECK || is_on_node
-                                             : f->kind != FINDING_CHECK && !f->is_of_check;
-    return (is_other || ack->is_view_only) && f->cause == NONE &&
-           known_at(view, key, ack) == KNOWN_NOT;
+        return is_after(view, course.raised_ms, ack);
+    return f->kind != FINDING_NOTE && f->cause == NONE && is_other_subject(f, ack) &&
+           (last.state == STATE_OK || course.since_wall_ms > ack->since_wall_ms);
 }
 
 /* The silence of a check covers the problem that names it, whichever row shows that. */
@@ -193,16 +162,28 @@ static enum quiet find_own_planned(const struct view *view, const struct finding
     return notifications_planned(notifications, view->core, &f->about, view->now_wall_ms, silence);
 }
 
+/* A service has several members so that it survives the work on a node. */
+static bool outlasts_nodes(const struct view *view, const struct finding *f)
+{
+    return finding_is_service_outage(f) && object_has_standby(view->core, &f->about);
+}
+
 /* The downtime or maintenance of it, or of one of its causes. */
 static enum quiet find_planned(const struct view *view, const struct finding *f,
                                const struct silence **silence)
 {
+    bool ignores_nodes = false;
     for (const struct finding *first = f;; f = &view->findings[f->cause]) {
         if (f < first && f->speaks_for_members) { /* Judging it again would read all members. */
             *silence = f->silence;
             return f->quiet == QUIET_ACKNOWLEDGED ? QUIET_NOT : f->quiet;
         }
         enum quiet quiet = find_own_planned(view, f, silence);
+        if (quiet == QUIET_DOWNTIME && ignores_nodes && (*silence)->about.node != NONE) {
+            *silence = NULL;
+            return QUIET_NOT;
+        }
+        ignores_nodes |= outlasts_nodes(view, f);
         if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE)
             return quiet;
     }

@@ -1,0 +1,91 @@
+/* A pager such as PagerDuty rings only for an incident that it does not have yet, and appends all
+ * other messages to a log that no one reads at night. So news opens an incident, unless it is a
+ * part of an event for which the receiver has been woken: it has the same root cause, it is no
+ * worse, and it began with that event or is only a warning that follows from it. */
+#include "orchestrator/status/notify/notify_look.h"
+
+/* Checks notice one event one after the other. Those of a cause are hastened; consequences take
+ * time to arise. */
+enum { CAUSE_LAG_MS = 30000, CONSEQUENCE_LAG_MS = 120000 };
+
+/* Nagios keeps its problem ID while a problem lasts, and so its scripts get one recovery. */
+bool notify_deduplicates(const Ephor__Receiver *receiver)
+{
+    const char *template = receiver->template_;
+    if (receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK)
+        return template[0] == '\0' || strcmp(template, "generic") == 0 ||
+               strcmp(template, "pagerduty") == 0 || strchr(template, '/') != NULL;
+    for (size_t i = 0; receiver->kind == EPHOR__RECEIVER_KIND__COMMAND && i < receiver->n_command;
+         i++)
+        if (strstr(receiver->command[i], "PROBLEMID") || strstr(receiver->command[i], "INCIDENT"))
+            return true;
+    return false;
+}
+
+static bool is_part_of(const Ephor__Receiver *r, const struct notify_problem *news,
+                       const struct notified_problem *told)
+{
+    int64_t since_ms = notify_state_since_ms(news);
+    int64_t sent_ms = told->critical_wall_ms != 0 ? told->critical_wall_ms : told->first_wall_ms;
+    if (told->since_wall_ms != 0) /* A message that was late does not prolong its event. */
+        sent_ms =
+            min_of(sent_ms, told->since_wall_ms + r->after_ms + r->group_wait_ms + CAUSE_LAG_MS);
+    if (told->is_acknowledged || state_is_worse(news->state, told->state))
+        return false;
+    if (news->cause == NULL)
+        return since_ms <= max_of(sent_ms, told->since_wall_ms + CAUSE_LAG_MS);
+    return news->state != STATE_CRITICAL || since_ms <= sent_ms + CONSEQUENCE_LAG_MS;
+}
+
+/* The member that a failed service has left is a problem of its own once the service works. */
+static bool is_related(const struct notify_problem *news, const struct notify_problem *other)
+{
+    if (news->state != STATE_CRITICAL && news->service != NONE && news->service == other->service &&
+        other->node == NONE)
+        return true;
+    return notify_root(other) == notify_root(news) &&
+           (other->cause == NULL || !notify_is_mute(other));
+}
+
+/* Returns the newest incident that this problem may join, or 0. */
+static uint64_t find_event(const struct look *look, const struct notify_problem *news)
+{
+    uint64_t incident = 0;
+    for (uint32_t i = look_skip(look, 0); i < look->count; i = look_skip(look, i + 1)) {
+        const struct notified_problem *told =
+            is_related(news, &look->problems[i]) ? look_known(look, i) : NULL;
+        bool is_acknowledged = look->problems[i].quiet == QUIET_ACKNOWLEDGED &&
+                               notify_is_handled(look->receiver, &look->problems[i]) &&
+                               news->state == STATE_CRITICAL;
+        if (told != NULL && told->incident > incident && !is_acknowledged &&
+            is_part_of(look->receiver, news, told))
+            incident = told->incident;
+    }
+    return incident;
+}
+
+/* A problem that the receiver knows is news because it has become worse, or has a new item. */
+static uint64_t find_incident(const struct look *look, uint32_t i, bool may_reassign)
+{
+    const struct notified_problem *told = look_known(look, i);
+    if (told == NULL)
+        return find_event(look, &look->problems[i]);
+    return may_reassign ? 0 : told->incident;
+}
+
+/* The worst problem decides, unless another one has a different root or needs a page of its own. */
+void notify_choose_incident(const struct look *look)
+{
+    struct notify_due *due = look->due;
+    const struct notify_problem *first = &look->problems[due->items[0]];
+    bool may_reassign = due->has_records && notify_deduplicates(look->receiver);
+    uint64_t incident = find_incident(look, due->items[0], may_reassign);
+    for (uint32_t k = 1; k < due->count && incident != 0; k++) {
+        const struct notify_problem *other = &look->problems[due->items[k]];
+        if (look_known(look, due->items[k]) != NULL ? may_reassign
+                                                    : notify_root(other) != notify_root(first))
+            incident = 0;
+    }
+    due->incident = incident != 0 ? incident : due->number;
+    due->reassigns = incident == 0 && may_reassign;
+}

@@ -1,0 +1,182 @@
+/* What a person behind a pager that deduplicates gets, through restarts, reloads and silences. */
+#include "tests/problems/on_call.h"
+
+enum { LONG_S = 4 * ESCALATION_S };
+
+static void begin(void)
+{
+    on_call_policy()->receivers[0]->kind = EPHOR__RECEIVER_KIND__WEBHOOK;
+    on_call_policy()->receivers[0]->url = TEXT("http://127.0.0.1:1/");
+    on_call_policy()->services[0]->observed = true;
+    on_call_policy()->services[0]->flaps_max = 4;
+    on_call_policy()->services[0]->flaps_window_ms = 600000;
+    on_call_policy()->checks[PING_OF_N1]->failover = false;
+    on_call_begin();
+}
+
+static void set_web(enum state state, int seconds)
+{
+    Ephor__Tick tick = EPHOR__TICK__INIT;
+    if (state == STATE_OK) {
+        play_opinion(&play, WEB_ON_N1, STATE_OK, "fine");
+        play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+    } else {
+        report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+        report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_REFUSED);
+    }
+    for (int i = 0; i < seconds; i++) {
+        pass_seconds(1);
+        play_fact(&play, FACT_OF(TICK, tick, &tick));
+    }
+}
+
+static void set_disk(enum state state, int seconds)
+{
+    play_opinion_of(&play, PING_OF_N1, state, "/ is full",
+                    state == STATE_OK ? EPHOR__CAUSE__CAUSE_NONE : EPHOR__CAUSE__CAUSE_WRONG);
+    pass_seconds(seconds);
+}
+
+static void flap(int times, int down_s)
+{
+    for (int i = 0; i < times; i++) {
+        set_web(STATE_CRITICAL, down_s);
+        set_web(STATE_OK, 6);
+    }
+}
+
+static void acknowledge(const char *object)
+{
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, object, 0));
+    pass_seconds(NOTIFIED_S);
+}
+
+TEST(a_worse_problem_rings_again_and_both_incidents_close)
+{
+    set_disk(STATE_WARNING, LONG_S);
+    set_disk(STATE_CRITICAL, NOTIFIED_S);
+    ck_assert_int_eq(pager.pages, 2);
+    ck_assert_int_eq(boss.pages, 1); /* A script gets one thread. */
+    replace_notifier();
+    set_disk(STATE_OK, LONG_S);
+    ck_assert_int_eq(pager.open_count, 0);
+    ck_assert_int_eq(boss.recoveries, 1);
+}
+
+TEST(an_improvement_is_reported_once_and_a_relapse_rings)
+{
+    set_disk(STATE_CRITICAL, LONG_S);
+    set_disk(STATE_WARNING, LONG_S);
+    ASSERT_CONTAINS(pager.title, "[PARTLY OK] n1: no longer critical, but warning");
+    ck_assert_int_eq(pager.attempts, 2);
+    replace_notifier();
+    set_disk(STATE_CRITICAL, LONG_S);
+    ck_assert_int_eq(pager.pages, 2);
+}
+
+TEST(an_acknowledgement_is_reported_once_and_its_end_rings)
+{
+    set_web(STATE_CRITICAL, NOTIFIED_S);
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "web", 2000 * (int64_t)LONG_S));
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.title, "[ACKNOWLEDGED] web is acknowledged");
+    replace_notifier();
+    pass_seconds(LONG_S);
+    ck_assert_int_eq(pager.acknowledgements, 1);
+    ck_assert_int_eq(boss.attempts, 0);
+    pass_seconds(LONG_S);
+    ck_assert_int_eq(pager.pages, 2);
+}
+
+TEST(flapping_hides_no_outage, .rows = 4)
+{
+    flap(6, (_i & 2) != 0 ? 45 : 4);
+    int pages = pager.pages;
+    ck_assert_int_ge(pages, 1);
+    flap(4, (_i & 2) != 0 ? 45 : 4);
+    ck_assert_int_eq(pager.pages, pages);
+    if ((_i & 1) != 0)
+        acknowledge("web");
+    set_web(STATE_CRITICAL, 2 * ESCALATION_S);
+    ck_assert_int_eq(pager.pages, pages + 1);
+    ck_assert_ptr_null(strstr(pager.news, "flaps"));
+}
+
+/* A standby that flapped is really excluded for a while, which remains a warning. */
+TEST(failures_in_a_downtime_do_not_page_after_it)
+{
+    play.feed.machine.policy->receivers[0]->severity = EPHOR__STATE__STATE_CRITICAL;
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__DOWNTIME, "web", 100000));
+    flap(6, 4);
+    set_web(STATE_OK, LONG_S / 2);
+    flap(1, 4);
+    set_web(STATE_OK, LONG_S / 2);
+    ck_assert_msg(pager.attempts == 0, "%s", pager.details);
+    flap(6, 4);
+    ASSERT_CONTAINS(pager.news, "it flaps");
+}
+
+TEST(the_downtime_of_a_node_does_not_silence_clients)
+{
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__DOWNTIME, "n1", 3600000));
+    report_failure(PING_OF_N1, EPHOR__CAUSE__CAUSE_SILENT);
+    play_reach(&play, "n1", false, "no connection in time");
+    report_failure(WEB_ON_N1, EPHOR__CAUSE__CAUSE_SILENT);
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.news, "[CRITICAL] web");
+}
+
+/* The state has no date for a service that flaps. */
+TEST(an_escalation_survives_restarts)
+{
+    flap(4, 4);
+    for (int i = 0; i < 4; i++) {
+        replace_notifier();
+        set_web(STATE_OK, ESCALATION_S / 3);
+    }
+    ck_assert_int_eq(boss.problems, 1);
+    ck_assert_int_eq(pager.problems, 1);
+}
+
+TEST(an_outage_during_a_pause_of_the_receiver_is_reported)
+{
+    pager.is_broken = true;
+    set_disk(STATE_WARNING, LONG_S + ESCALATION_S + NOTIFIED_S);
+    int attempts = pager.attempts;
+    set_web(STATE_CRITICAL, NOTIFIED_S);
+    set_web(STATE_OK, 2);
+    ck_assert_int_eq(pager.attempts, attempts);
+    pager.is_broken = false;
+    replace_notifier();
+    pass_seconds(NOTIFIED_S);
+    ASSERT_CONTAINS(pager.details, "web is ok again after");
+    ASSERT_CONTAINS(pager.details, "could not be delivered");
+}
+
+TEST(a_steady_problem_writes_nothing)
+{
+    set_disk(STATE_WARNING, 1);
+    set_web(STATE_CRITICAL, LONG_S);
+    uint64_t index = play.index;
+    ck_assert_uint_eq(problem_records_find(&play.feed.machine.problems, "web")->course->impact,
+                      IMPACT_DOWN);
+    replace_notifier();
+    pass_seconds(LONG_S);
+    ck_assert_uint_eq(play.index, index);
+}
+
+/* The records begin with what the receivers know, and so the recovery has the key of the page. */
+TEST(an_incident_stays_open_through_the_upgrade)
+{
+    played_core()->rules = RULES_PROBLEMS - 1;
+    set_web(STATE_CRITICAL, LONG_S);
+    ck_assert_uint_eq(play.feed.machine.problems.count, 0);
+    played_core()->rules = RULES_PROBLEMS;
+    replace_notifier();
+    pass_seconds(LONG_S);
+    ck_assert_int_eq(pager.attempts, 1);
+    set_web(STATE_OK, LONG_S);
+    ck_assert_int_eq(pager.open_count, 0);
+}
+
+SUITE(.setup = begin, .teardown = on_call_end);
