@@ -103,6 +103,9 @@ static void fill_notice(char **args, struct notice *notice, struct notice_item *
         items[i] = (struct notice_item){.state = kind == NOTICE_RECOVERY ? STATE_OK
                                                  : i == 0                ? STATE_CRITICAL
                                                                          : STATE_WARNING,
+                                        .before = kind != NOTICE_RECOVERY ? STATE_OK
+                                                  : i == 0                ? STATE_CRITICAL
+                                                                          : STATE_WARNING,
                                         .is_predicate = kind == NOTICE_RECOVERY,
                                         .since_wall_ms = notice->wall_ms - 240000};
         text_format(items[i].object, sizeof(items[i].object), "web%u on n1", i + 1);
@@ -166,7 +169,7 @@ static void run_until_idle(struct sending *s)
     timer_start(timer, 0, 50);
     if (s->keeps != NULL) { /* the others left the configuration */
         Ephor__Receiver receiver = EPHOR__RECEIVER__INIT, *receivers[] = {&receiver};
-        receiver.name = (char *)(uintptr_t)"ops";
+        receiver.name = (char *)(uintptr_t) "ops";
         receiver.to = &s->keeps;
         receiver.n_to = 1;
         delivery_adopt(s->delivery, receivers, 1);

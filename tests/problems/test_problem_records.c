@@ -1,4 +1,5 @@
 /* What a person behind a pager that deduplicates gets, through restarts, reloads and silences. */
+#include "orchestrator/status/passive/waits.h"
 #include "tests/problems/on_call.h"
 
 enum { LONG_S = 4 * ESCALATION_S };
@@ -177,6 +178,23 @@ TEST(an_incident_stays_open_through_the_upgrade)
     ck_assert_int_eq(pager.attempts, 1);
     set_web(STATE_OK, LONG_S);
     ck_assert_int_eq(pager.open_count, 0);
+}
+
+static const struct {
+    int64_t received_ms, logged_ms;
+    uint32_t fresh_ms;
+    int64_t expected_ms;
+} waits[] = {
+    {990000, 0, 60000, 0},           {970000, 0, 60000, 970000}, {990000, 500000, 60000, 0},
+    {500000, 500000, 60000, 500000}, {0, 500000, 60000, 500000}, {0, 0, 60000, 1000000},
+    {400000, 0, 86400000, 400000},   {400001, 0, 86400000, 0},   {100, 100, 0, 0},
+};
+
+TEST(only_a_long_wait_for_a_passive_result_is_recorded, .rows = COUNT_OF(waits))
+{
+    ck_assert_int_eq(
+        wait_to_record_ms(waits[_i].received_ms, waits[_i].logged_ms, waits[_i].fresh_ms, 1000000),
+        waits[_i].expected_ms);
 }
 
 SUITE(.setup = begin, .teardown = on_call_end);

@@ -74,6 +74,14 @@ class Company(Daemon):
     def summary(self):
         return self.view("status?rows=1&silences=1")["summary"]
 
+    def is_log_steady(self):
+        def read():
+            answer = request(self.socket, "/api/v1/checks/node/h0/ping")
+            return answer.json()["runs"], answer.headers["X-Ephor-Applied-Index"]
+        runs, index = read()
+        wait_for("the pings have run twice", lambda: read()[0] >= runs + 2, PATIENCE_S, every=1)
+        return read()[1] == index
+
     def items(self, receiver, kinds=("problem", "reminder", "recovery")):
         """On a busy machine the controller warns all receivers of its own lag."""
         return [item for message in self.messages[receiver] if message["kind"] in kinds for item in message["items"]
@@ -105,6 +113,7 @@ def test_each_team_gets_its_own_messages(company):
     company.await_teams(company.begun, 100, down)
     company.submit(down, 3, checks)
     wait_for("all their checks fail", lambda: company.summary()["problems"] >= 7500, PATIENCE_S, every=1)
+    wait_for("a round of pings writes nothing to the log", company.is_log_steady, PATIENCE_S)
     company.submit([4999], 1, ["disk"])
     company.await_teams(company.begun, 100, [*down, 4999])
     company.submit([4999], 0, ["disk"])

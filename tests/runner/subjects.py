@@ -83,5 +83,5 @@ SUBJECTS = {
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites quorum/leader_handover", "lab/sites"),
     "views": Subject("status/ machine/notifications machine/label_downtimes machine/timeline",
-                     "lab/told teams actions_in_a_browser all_controllers_count_* */problems"),
+                     "lab/told teams people actions_in_a_browser all_controllers_count_* */problems"),
 }

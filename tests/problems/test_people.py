@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""What a person receives from a real ephord: through a real Alertmanager with the grouping of Debian's package, and
+through a pager that follows PagerDuty's documented deduplication. Run it from the build directory."""
+import http.server
+import json
+import os
+import sys
+import threading
+import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+import needs  # noqa: E402
+from harness import HANG_S, Daemon, claim, free_port, request, run_cases, wait_for  # noqa: E402
+
+PATIENCE_S = 3 * HANG_S
+AT_ONCE = 'after = "0s"; group_wait = "1s";'
+
+
+class Hook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        status, headers = self.server.office.receive(self.path[1:], message)
+        self.send_response_only(status)
+        for header in headers:
+            self.send_header(*header)
+        self.end_headers()
+
+    def log_message(self, *args):
+        pass
+
+
+class Office(Daemon):
+    def __init__(self):
+        super().__init__()
+        self.posts, self.pages, self.incidents, self.refusal = [], [], {}, None
+        self.hook = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hook)
+        self.hook.office = self
+        threading.Thread(target=self.hook.serve_forever, daemon=True).start()
+
+    def receive(self, path, message):
+        if self.refusal:
+            return self.refusal(message)
+        self.posts.append(message)
+        if path == "pager":
+            key, action = message["dedup_key"], message["event_action"]
+            if action == "resolve":
+                self.incidents.pop(key, None)
+            elif action == "acknowledge" and key in self.incidents:
+                self.incidents[key] = "acknowledged"
+            elif action == "trigger" and key not in self.incidents:
+                self.incidents[key] = "triggered"
+                self.pages.append(message["payload"]["summary"])
+        return 202, ()
+
+    def webhook(self, path="generic", more=""):
+        return f'type = "webhook"; url = "http://127.0.0.1:{self.hook.server_port}/{path}"; {more}'
+
+    def pager(self):
+        return self.webhook("pager", f'template = "pagerduty"; secret = "{self.write("token", "token=0123456789")}";')
+
+    def describe(self, receiver, hosts=(("h1", 1), ("h2", 2)), fresh="0s"):
+        """The receiver selects the hosts, but a busy machine still warns it of the controller's lag."""
+        nodes = "".join(f'{name} : {{ address = "127.0.0.{n}"; transport = "none"; }};' for name, n in hosts)
+        self.configure(f"""nodes : {{ {nodes} }};
+            checks : {{ job : {{ type = "passive"; scope = "node"; apply = [ "*" ]; failover = false; interval = "1s";
+                                fresh = "{fresh}"; stale_state = "critical"; }}; }};
+            receivers : {{ r : {{ {receiver} {AT_ONCE} select = [ "*" ]; }};
+                          own : {{ type = "command"; command = [ "/bin/true" ]; select = [ "ephor=itself" ]; }}; }};""")
+
+    def begin(self, receiver, **options):
+        """A check without a result would be a problem, so the receiver comes later."""
+        self.describe('type = "command"; command = [ "/bin/true" ];', **options)
+        self.start()
+        for host, _ in options.get("hosts", (("h1", 1), ("h2", 2))):
+            self.submit(host, 0)
+        wait_for("all is well", lambda: not any(p["object"].startswith("h") for p in self.view("status")["problems"]))
+        self.describe(receiver, **options)
+        self.ctl("config", "apply", "--yes")
+
+    def submit(self, host, state, text="as reported"):
+        wait_for("the result is accepted",
+                 lambda: request(self.socket, "/api/v1/passive", f"{host}\tjob\t{state}\t{text}\n").status == 200)
+
+    def expect(self, what, condition):
+        wait_for(what, condition, PATIENCE_S)
+
+    def said(self, words):
+        return [item for post in self.posts for item in post["items"] if words in f"{item['object']} {item['text']}"]
+
+
+def test_a_pager_rings_for_each_step_and_all_incidents_close(office):
+    office.begin(office.pager())
+    office.submit("h1", 1)
+    office.expect("the warning rings", lambda: len(office.pages) == 1)
+    office.ctl("ack", "h1", "--reason", "tomorrow")
+    office.expect("the pager stops escalating", lambda: list(office.incidents.values()) == ["acknowledged"])
+    office.stop()
+    office.start()
+    office.submit("h1", 2)
+    office.expect("the critical state rings", lambda: len(office.pages) == 2)
+    office.submit("h1", 0)
+    office.expect("no incident is left", lambda: not office.incidents)
+    claim([page.split()[0] for page in office.pages] == ["[WARNING]", "[CRITICAL]"], str(office.pages))
+
+
+def test_alertmanager_passes_on_only_true_ends(office):
+    if not needs.have("prometheus-alertmanager"):
+        return
+    port = free_port()
+    config = office.write("am.yml", "route: {receiver: hook, group_by: [alertname, cluster, service], group_wait: 1s, "
+                          "group_interval: 1s}\nreceivers: [{name: hook, webhook_configs: "
+                          f'[{{url: "http://127.0.0.1:{office.hook.server_port}/am"}}]}}]\n')
+    office.spawn("prometheus-alertmanager", f"--config.file={config}", f"--storage.path={office.path('am')}",
+                 f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address=")
+
+    def seen():
+        return {(alert["status"], alert["labels"]["severity"]) for post in office.posts for alert in post["alerts"]}
+    office.begin(f'type = "alertmanager"; url = "http://127.0.0.1:{port}";')
+    office.submit("h1", 2)
+    office.expect("the alert fires", seen)
+    claim(seen() == {("firing", "critical")}, str(seen()))
+    office.submit("h1", 1)
+    office.expect("it becomes a warning", lambda: len(seen()) >= 3)
+    claim(seen() == {("firing", "critical"), ("resolved", "critical"), ("firing", "warning")}, str(seen()))
+    office.submit("h1", 0)
+    office.expect("the warning ends", lambda: ("resolved", "warning") in seen())
+
+
+def test_a_removed_or_renamed_host_is_not_called_ok(office):
+    office.begin(office.webhook(), hosts=(("h1", 1), ("h2", 2), ("h3", 3)))
+    office.submit("h1", 2, "counts\\nthe second line")
+    office.submit("h2", 2)
+    office.expect("both are notified", lambda: office.said("h1") and office.said("h2"))
+    claim(office.said("h1")[0]["output"] == "counts\nthe second line", str(office.said("h1")))
+    office.describe(office.webhook(), hosts=(("other", 2), ("h3", 3)))
+    office.ctl("config", "apply", "--yes")
+    office.expect("both are closed", lambda: office.said("is no longer monitored") and office.said("as other"))
+    claim(not office.said("ok again"), str(office.posts))
+    claim("is now monitored as other" in office.ctl("journal"), "the journal does not say why it ended")
+
+
+def test_an_outage_is_told_after_a_pause_that_the_receiver_asked_for(office):
+    refused = []
+    office.begin(office.webhook())
+    office.refusal = lambda message: (refused.append(time.monotonic()), (429, [("Retry-After", "12")]))[1]
+    office.submit("h1", 2)
+    office.expect("the message is refused", lambda: refused)
+    office.submit("h1", 0)
+    office.expect("it is tried again", lambda: len(refused) > 1)
+    office.refusal = None
+    claim(refused[1] - refused[0] >= 12, "the pause was not kept")
+    office.expect("the outage is told", lambda: office.said("could not be delivered"))
+
+
+def test_a_missing_result_is_reported_although_the_controller_keeps_restarting(office):
+    office.begin(office.webhook(), hosts=(("h1", 1),), fresh="26s")
+    for _ in range(4):
+        restart_at = time.monotonic() + 20
+        office.expect("the next restart is due", lambda: office.said("no result for") or time.monotonic() > restart_at)
+        if office.said("no result for"):
+            break
+        office.stop()
+        office.start()
+    claim(office.said("no result for 26s"), str(office.posts))
+    claim(not office.said("no result yet"), str(office.posts))
+
+
+if __name__ == "__main__":
+    run_cases(globals(), each=Office)
