@@ -119,7 +119,7 @@ def test_a_burst_waits_for_a_restart(site: Site) -> None:
     claim(runs == 20002, f"{runs} results have arrived")
 
 
-def test_states_outlast_a_restart_unless_they_expire(site: Site) -> None:
+def test_states_outlast_a_restart_unless_they_can_cause_actions(site: Site) -> None:
     def states() -> list[str]:
         return [site.view(f"checks/{name}")["observed"] for name in
                 (f"{BACKUP}/{NODE}/Nightly-backup", "db1-Log/db1/Log", "node/n/job", "node/db1/host")]
@@ -131,8 +131,8 @@ def test_states_outlast_a_restart_unless_they_expire(site: Site) -> None:
     site.await_message("deadlock")
     site.stop()
     site.start()
-    wait_for(lambda: f"restored states, not {states()}", lambda: states()[:2] == ["ok", "critical"])
-    claim("ok" not in states()[2:], states())
+    wait_for(lambda: f"restored states, not {states()}", lambda: states()[:3] == ["ok", "critical", "ok"])
+    claim(states()[3] != "ok", states())
     site.await_problem("deadlock")
 
 
