@@ -182,8 +182,9 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
                           const Ephor__Notification *told, int64_t wall_ms,
                           struct effects *effects);
 
-/* These two are for notifications_report. The first one precedes the other changes of a message. */
-void notified_reassign(struct notified_receiver *receiver, const Ephor__Notification *m);
+/* These two are for notifications_report. The problem may be NULL. */
+void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
+                       uint64_t incident);
 void notified_close_former(struct notified_receiver *receiver, uint64_t incident);
 
 /* Adds the problems that another history has notified, so that their ends are notified, too. */

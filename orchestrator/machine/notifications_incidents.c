@@ -33,19 +33,15 @@ static void add_former(struct notified_receiver *receiver, const char *object, u
     text_copy(former->object, sizeof(former->object), object);
 }
 
-void notified_reassign(struct notified_receiver *receiver, const Ephor__Notification *m)
+void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
+                       uint64_t incident)
 {
-    for (size_t i = 0; i < m->n_items; i++) {
-        struct notified_problem *told =
-            (struct notified_problem *)(uintptr_t)notifications_notified(receiver,
-                                                                         m->items[i]->object);
-        if (told == NULL || told->is_missed || told->incident == m->incident)
-            continue;
-        uint64_t former = told->incident;
-        told->incident = m->incident;
-        if (!has_problems(receiver, former))
-            add_former(receiver, told->object, former);
-    }
+    if (told == NULL || told->is_missed || told->incident == incident)
+        return;
+    uint64_t former = told->incident;
+    told->incident = incident;
+    if (!has_problems(receiver, former))
+        add_former(receiver, told->object, former);
 }
 
 void notified_close_former(struct notified_receiver *receiver, uint64_t incident)

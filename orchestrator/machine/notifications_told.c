@@ -25,7 +25,7 @@ enum { TOLD_BUCKETS = 8192 };
 struct told_bucket {
     struct told_entry {
         uint32_t hash, receiver;
-    } * entries;
+    } *entries;
     uint32_t count;
 };
 
@@ -408,8 +408,8 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
     bool is_newer = m->missed || m->reassigns || m->closes_former || m->acknowledges;
     if (m->number <= receiver->number || (is_newer && rules < RULES_PROBLEMS))
         return;
-    if (m->reassigns && !m->missed)
-        notified_reassign(receiver, m);
+    for (size_t i = 0; m->reassigns && !m->missed && i < m->n_items; i++)
+        notified_reassign(receiver, find_problem(receiver, m->items[i]->object), m->incident);
     note_items(&(struct batch){notifications, receiver, rules, 0}, m, wall_ms);
     if (m->missed)
         return;

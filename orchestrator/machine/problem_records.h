@@ -38,6 +38,12 @@ enum problem_end {
 /* For how many receivers does a cause say all that there is to say? */
 enum problem_subsumed { SUBSUMED_NOT, SUBSUMED_FOR_SOME, SUBSUMED_FOR_ALL };
 
+/* Failures at such a time do not count towards flapping. */
+static inline bool problem_is_excused(const Ephor__ProblemCourse *course)
+{
+    return course->state == STATE_CRITICAL && course->quiet == QUIET_DOWNTIME;
+}
+
 struct problem_records {         /* all zero: empty */
     Ephor__ProblemRecord **list; /* by key */
     uint32_t count;

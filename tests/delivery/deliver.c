@@ -169,7 +169,7 @@ static void run_until_idle(struct sending *s)
     timer_start(timer, 0, 50);
     if (s->keeps != NULL) { /* the others left the configuration */
         Ephor__Receiver receiver = EPHOR__RECEIVER__INIT, *receivers[] = {&receiver};
-        receiver.name = (char *)(uintptr_t) "ops";
+        receiver.name = (char *)(uintptr_t)"ops";
         receiver.to = &s->keeps;
         receiver.n_to = 1;
         delivery_adopt(s->delivery, receivers, 1);

@@ -63,7 +63,7 @@ static void request(Ephor__Verb verb, const char *node, int64_t for_ms)
     Ephor__Request body = EPHOR__REQUEST__INIT;
     body.verb = verb;
     body.service = body.node = (char *)(uintptr_t)node;
-    body.author = (char *)(uintptr_t) "ann";
+    body.author = (char *)(uintptr_t)"ann";
     body.for_ms = for_ms;
     fact.body_case = EPHOR__FACT__BODY_REQUEST;
     fact.request = &body;
@@ -188,7 +188,7 @@ static uint32_t acknowledge_a_failure(int64_t for_ms)
     play_opinion(&play, WEB_ON_N2, STATE_CRITICAL, "broken");
     uint32_t before = count_unhandled();
     ack.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
-    ack.object = (char *)(uintptr_t) "web/n2";
+    ack.object = (char *)(uintptr_t)"web/n2";
     ack.for_ms = for_ms;
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
     fact.silence_request = &ack;
@@ -378,7 +378,7 @@ TEST(the_upgrade_gives_all_controllers_the_gaps_of_its_last_one)
     ck_assert_uint_eq(copy.core->gaps.count, 0);
 
     seat.seat = presence.controller = 1;
-    seat.name = (char *)(uintptr_t) "c1";
+    seat.name = (char *)(uintptr_t)"c1";
     seat.looks = seat.votes = presence.there = true;
     list.seats = &seats;
     list.n_seats = 1;

@@ -40,8 +40,8 @@ static const char *ask(Ephor__SilenceKind kind, const char *object, int64_t from
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = kind;
     m.object = (char *)(uintptr_t)object;
-    m.author = (char *)(uintptr_t) "root";
-    m.reason = (char *)(uintptr_t) "on it";
+    m.author = (char *)(uintptr_t)"root";
+    m.reason = (char *)(uintptr_t)"on it";
     m.from_wall_ms = from_ms;
     m.for_ms = for_ms;
     m.off = off;
@@ -317,7 +317,7 @@ static const char *repeat(const char *hours, bool off)
 {
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__DOWNTIME;
-    m.object = (char *)(uintptr_t) "web";
+    m.object = (char *)(uintptr_t)"web";
     m.hours = (char *)(uintptr_t)hours;
     m.zone_rules = (char *)(uintptr_t)BERLIN;
     m.off = off;
@@ -358,7 +358,7 @@ TEST(earlier_rules_know_neither_recurrence_nor_the_new_verbs, .rows = 2)
     Ephor__Request m = EPHOR__REQUEST__INIT;
     play.feed.machine.core->rules = RULES_RECURRENCE - 1;
     expect(repeat("sun", false), "needs an end");
-    m.service = (char *)(uintptr_t) "web";
+    m.service = (char *)(uintptr_t)"web";
     m.verb = _i == 0 ? EPHOR__VERB__RECHECK : EPHOR__VERB__RESTART_MEMBER;
     play_fact(&play, FACT_OF(REQUEST, request, &m));
     expect(play.feed.effects->lines[0].text, "not known to this version");

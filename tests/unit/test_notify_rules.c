@@ -25,7 +25,7 @@ static int64_t now_ms;
 static void setup(void)
 {
     ephor__receiver__init(&ops);
-    ops.name = (char *)(uintptr_t) "ops";
+    ops.name = (char *)(uintptr_t)"ops";
     ops.severity = EPHOR__STATE__STATE_WARNING;
     ops.after_ms = ops.group_wait_ms = 30 * SECOND;
     ops.repeat_ms = 4 * HOUR;
@@ -519,7 +519,7 @@ TEST(outside_its_hours_nobody_is_told)
 TEST(only_what_is_bad_enough_and_selected_is_told)
 {
     uint32_t services[] = {3, 5};
-    char *select[] = {(char *)(uintptr_t) "team=web"};
+    char *select[] = {(char *)(uintptr_t)"team=web"};
     ops.severity = EPHOR__STATE__STATE_CRITICAL;
     becomes("a", STATE_WARNING);
     becomes("b", STATE_UNKNOWN);

@@ -8,20 +8,6 @@
  * time to arise. */
 enum { CAUSE_LAG_MS = 30000, CONSEQUENCE_LAG_MS = 120000 };
 
-/* Nagios keeps its problem ID while a problem lasts, and so its scripts get one recovery. */
-bool notify_deduplicates(const Ephor__Receiver *receiver)
-{
-    const char *template = receiver->template_;
-    if (receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK)
-        return template[0] == '\0' || strcmp(template, "generic") == 0 ||
-               strcmp(template, "pagerduty") == 0 || strchr(template, '/') != NULL;
-    for (size_t i = 0; receiver->kind == EPHOR__RECEIVER_KIND__COMMAND && i < receiver->n_command;
-         i++)
-        if (strstr(receiver->command[i], "PROBLEMID") || strstr(receiver->command[i], "INCIDENT"))
-            return true;
-    return false;
-}
-
 static bool is_part_of(const Ephor__Receiver *r, const struct notify_problem *news,
                        const struct notified_problem *told)
 {

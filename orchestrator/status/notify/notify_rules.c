@@ -12,6 +12,20 @@
 
 enum { UNKNOWN_MS = 300000 }; /* what was critical may still be, while there are no results */
 
+/* Nagios keeps its problem ID while a problem lasts, and so its scripts get one recovery. */
+bool notify_deduplicates(const Ephor__Receiver *receiver)
+{
+    const char *template = receiver->template_;
+    if (receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK)
+        return template[0] == '\0' || strcmp(template, "generic") == 0 ||
+               strcmp(template, "pagerduty") == 0 || strchr(template, '/') != NULL;
+    for (size_t i = 0; receiver->kind == EPHOR__RECEIVER_KIND__COMMAND && i < receiver->n_command;
+         i++)
+        if (strstr(receiver->command[i], "PROBLEMID") || strstr(receiver->command[i], "INCIDENT"))
+            return true;
+    return false;
+}
+
 /* Rule 7: the first moment from now on at which it may be told. */
 static int64_t opening(const Ephor__Receiver *receiver, struct notify_time now)
 {

@@ -58,7 +58,7 @@ struct delivery {
     struct secret_text {
         char *path, *text;
         size_t size;
-    } * secrets;
+    } *secrets;
     size_t secret_count;
     int64_t asked_pause_ms; /* See delivery_asked_pause_ms. */
 };

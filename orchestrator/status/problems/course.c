@@ -157,11 +157,6 @@ static bool is_planned(const Ephor__ProblemCourse *course)
     return course->quiet == QUIET_DOWNTIME || course->quiet == QUIET_MAINTENANCE;
 }
 
-static bool is_excused(const Ephor__ProblemCourse *course)
-{
-    return course->state == STATE_CRITICAL && course->quiet == QUIET_DOWNTIME;
-}
-
 /* Those who know that something fails again and again need not hear of each failure. One that lasts
  * twice as long as any before is no longer part of that pattern, and so it is graver. */
 static void compare_outages(Ephor__ProblemCourse *next, const Ephor__ProblemCourse *last,
@@ -249,7 +244,7 @@ void course_continue(Ephor__ProblemCourse *next, const Ephor__ProblemCourse *las
     if (next->since_wall_ms <= 0 || next->since_wall_ms > now_wall_ms)
         next->since_wall_ms = now_wall_ms;
     next->excused_wall_ms =
-        is_excused(last) && !is_excused(next) ? now_wall_ms : last->excused_wall_ms;
+        problem_is_excused(last) && !problem_is_excused(next) ? now_wall_ms : last->excused_wall_ms;
 }
 
 bool courses_await_results(const struct machine *machine)
@@ -262,21 +257,4 @@ bool courses_await_results(const struct machine *machine)
         if (check_has_lost_result(core_check(core, i)))
             return true;
     return false;
-}
-
-/* The record learns of the end of a downtime only after a view has shown it. */
-int64_t course_excused_wall_ms(const struct view *view, int32_t service)
-{
-    const struct machine *machine = &view->feed->machine;
-    const Ephor__ProblemRecord *record =
-        problem_records_find(&machine->problems, service_name(core_service(view->core, service)));
-    const struct silence *silence;
-    struct object about = OBJECT_NONE;
-    about.service = service;
-    if (record == NULL)
-        return 0;
-    bool has_just_ended = is_excused(record->course) &&
-                          notifications_planned(&machine->notifications, view->core, &about,
-                                                view->now_wall_ms, &silence) != QUIET_DOWNTIME;
-    return has_just_ended ? view->now_wall_ms : record->course->excused_wall_ms;
 }

@@ -34,7 +34,4 @@ void course_continue(Ephor__ProblemCourse *next, const Ephor__ProblemCourse *las
 enum { RESULTS_WAIT_MS = 20000 };
 bool courses_await_results(const struct machine *machine);
 
-/* Returns the date until which the failures of a service were planned, or 0. */
-int64_t course_excused_wall_ms(const struct view *view, int32_t service);
-
 #endif

@@ -3,7 +3,6 @@
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/machine/policy/policy_message.h"
-#include "orchestrator/status/problems/course.h"
 #include "orchestrator/status/view/locale.h"
 #include "orchestrator/status/view/view.h"
 
@@ -42,6 +41,24 @@ bool view_result(const struct view *view, int32_t check, struct observed *result
     return result->runs > 0 || view_rests(view, result);
 }
 
+/* Returns the date until which the failures of a service were planned, or 0. The record learns of
+ * the end of a downtime only after a view has shown it. */
+static int64_t find_excused_wall_ms(const struct view *view, int32_t service)
+{
+    const struct machine *machine = &view->feed->machine;
+    const Ephor__ProblemRecord *record =
+        problem_records_find(&machine->problems, service_name(core_service(view->core, service)));
+    const struct silence *silence;
+    struct object about = OBJECT_NONE;
+    about.service = service;
+    if (record == NULL)
+        return 0;
+    bool has_just_ended = problem_is_excused(record->course) &&
+                          notifications_planned(&machine->notifications, view->core, &about,
+                                                view->now_wall_ms, &silence) != QUIET_DOWNTIME;
+    return has_just_ended ? view->now_wall_ms : record->course->excused_wall_ms;
+}
+
 /* Failures in a downtime still count for decisions, which no silence changes. */
 static uint32_t count_unplanned_flaps(const struct view *view, int32_t service)
 {
@@ -50,7 +67,7 @@ static uint32_t count_unplanned_flaps(const struct view *view, int32_t service)
     if (verdict_flaps(view->core, s, at_ms) == 0)
         return 0;
     struct budget falls = core_member_more(view->core, core_member(view->core, s->active))->falls;
-    int64_t excused_wall_ms = course_excused_wall_ms(view, service);
+    int64_t excused_wall_ms = find_excused_wall_ms(view, service);
     while (falls.count > 0 && view_wall_ms(view, falls.at_ms[falls.count - 1]) <= excused_wall_ms)
         falls.count--;
     return verdict_count_flaps(view->core, s, &falls, at_ms);
