@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -156,7 +157,18 @@ static void end(struct notifications *notifications, const Ephor__SilenceRequest
     journal_reply(effects, true, "the %s of %.100s has ended", word, asked->object);
 }
 
-static void report_begin(const struct silence *silence, int64_t wall_ms, struct effects *effects)
+static const char *describe_cover(const struct core *core, const struct silence *silence)
+{
+    if (silence->kind != SILENCE_DOWNTIME)
+        return "unless it gets worse";
+    return silence->about.node != NONE && silence->about.check == NONE &&
+                   core->rules >= RULES_PROBLEMS && survey_has_member(core, silence->about.node)
+               ? "meanwhile, unless a service with other members goes down"
+               : "meanwhile, even if it causes an outage";
+}
+
+static void report_begin(const struct core *core, const struct silence *silence, int64_t wall_ms,
+                         struct effects *effects)
 {
     char from[40], until[40] = "it is ok", times[120];
     if (silence->until_wall_ms > 0)
@@ -173,9 +185,7 @@ static void report_begin(const struct silence *silence, int64_t wall_ms, struct 
                 kind_words[silence->kind], silence->author, times, silence->reason[0] ? ": " : "",
                 silence->reason);
     journal_reply(effects, true, "%s: %s %s; no notifications %s", silence->object,
-                  kind_words[silence->kind], times,
-                  silence->kind == SILENCE_DOWNTIME ? "meanwhile, even if it causes an outage"
-                                                    : "unless it gets worse");
+                  kind_words[silence->kind], times, describe_cover(core, silence));
 }
 
 /* Returns the start or the end of a downtime, whichever follows after_ms. */
@@ -220,7 +230,7 @@ static void begin(struct notifications *notifications, const struct core *core,
     notifications_append(notifications, &silence);
     if (silence.kind == SILENCE_DOWNTIME)
         narrow_steady(notifications, notifications->silence_count - 1, wall_ms);
-    report_begin(&silence, wall_ms, effects);
+    report_begin(core, &silence, wall_ms, effects);
 }
 
 static void apply_one(struct notifications *notifications, const struct core *core,

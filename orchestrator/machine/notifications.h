@@ -130,11 +130,12 @@ static inline enum state notified_last_state(const struct notified_problem *told
 
 enum { FORMER_INCIDENTS_MAX = 1024 }; /* of a receiver */
 
-/* The last problem of this incident has gone on to a new one. It stays open at the pager until that
- * problem ends. */
+/* An incident that may be open at the pager, although it has no problem: its last one has gone on
+ * to a new incident, or its message was never confirmed. It is closed when that problem ends. */
 struct former_incident {
     char object[ID_SIZE];
     uint64_t incident;
+    bool is_acknowledged;
 };
 
 struct notified_receiver {
@@ -182,10 +183,14 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
                           const Ephor__Notification *told, int64_t wall_ms,
                           struct effects *effects);
 
-/* These two are for notifications_report. The problem may be NULL. */
+/* These are for notifications_report. A problem may be NULL. */
 void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
-                       uint64_t incident);
-void notified_close_former(struct notified_receiver *receiver, uint64_t incident);
+                       const Ephor__Notification *m);
+void notified_update_former(struct notified_receiver *receiver, const Ephor__Notification *m);
+
+/* Returns NULL if there is none. */
+const struct former_incident *notified_find_former(const struct notified_receiver *receiver,
+                                                   uint64_t incident);
 
 /* Adds the problems that another history has notified, so that their ends are notified, too. */
 void notifications_merge(struct notifications *notifications,

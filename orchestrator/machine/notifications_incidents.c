@@ -29,24 +29,38 @@ static void add_former(struct notified_receiver *receiver, const char *object, u
         reallocarray(receiver->formers, receiver->former_count + 1, sizeof(receiver->formers[0]));
     PRE(receiver->formers != NULL);
     struct former_incident *former = &receiver->formers[receiver->former_count++];
-    former->incident = incident;
+    *former = (struct former_incident){.incident = incident};
     text_copy(former->object, sizeof(former->object), object);
 }
 
-void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
-                       uint64_t incident)
+const struct former_incident *notified_find_former(const struct notified_receiver *receiver,
+                                                   uint64_t incident)
 {
-    if (told == NULL || told->is_missed || told->incident == incident)
+    for (uint32_t i = 0; receiver != NULL && i < receiver->former_count; i++)
+        if (receiver->formers[i].incident == incident)
+            return &receiver->formers[i];
+    return NULL;
+}
+
+void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
+                       const Ephor__Notification *m)
+{
+    if (told == NULL || told->incident == m->incident || (m->missed && told->is_missed))
         return;
-    uint64_t former = told->incident;
-    told->incident = incident;
-    if (!has_problems(receiver, former))
+    uint64_t former = m->missed ? m->incident : told->incident;
+    if (!m->missed)
+        told->incident = m->incident;
+    if ((m->missed || !has_problems(receiver, former)) &&
+        notified_find_former(receiver, former) == NULL)
         add_former(receiver, told->object, former);
 }
 
-void notified_close_former(struct notified_receiver *receiver, uint64_t incident)
+/* The message has arrived. Unless it acknowledges, its incident is closed, or has problems now. */
+void notified_update_former(struct notified_receiver *receiver, const Ephor__Notification *m)
 {
-    for (uint32_t i = receiver->former_count; i-- > 0;)
-        if (receiver->formers[i].incident == incident)
-            remove_former(receiver, i);
+    const struct former_incident *former = notified_find_former(receiver, m->incident);
+    if (former != NULL && m->acknowledges)
+        receiver->formers[former - receiver->formers].is_acknowledged = true;
+    else if (former != NULL)
+        remove_former(receiver, (uint32_t)(former - receiver->formers));
 }

@@ -98,6 +98,7 @@ static bool add_formers(const struct notified_receiver *receiver, Ephor__Notifie
         ephor__former_incident__init(pointers[i] = &messages[i]);
         messages[i].object = borrow(receiver->formers[i].object);
         messages[i].incident = receiver->formers[i].incident;
+        messages[i].acknowledged = receiver->formers[i].is_acknowledged;
     }
     message->n_former_incidents = count;
     return true;
@@ -198,6 +199,7 @@ static bool read_formers(const Ephor__NotifiedReceiver *from, struct notified_re
     for (size_t i = 0; to->formers != NULL && i < from->n_former_incidents; i++) {
         struct former_incident *former = &to->formers[to->former_count++];
         former->incident = from->former_incidents[i]->incident;
+        former->is_acknowledged = from->former_incidents[i]->acknowledged;
         if (!text_copy(former->object, sizeof(former->object), from->former_incidents[i]->object))
             return false;
     }

@@ -405,19 +405,18 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
         text_copy(receiver->trouble, sizeof(receiver->trouble), m->trouble);
         return;
     }
-    bool is_newer = m->missed || m->reassigns || m->closes_former || m->acknowledges;
+    bool is_newer = m->missed || m->reassigns || m->is_of_former || m->acknowledges;
     if (m->number <= receiver->number || (is_newer && rules < RULES_PROBLEMS))
         return;
-    for (size_t i = 0; m->reassigns && !m->missed && i < m->n_items; i++)
-        notified_reassign(receiver, find_problem(receiver, m->items[i]->object), m->incident);
+    for (size_t i = 0; m->reassigns && i < m->n_items; i++)
+        notified_reassign(receiver, find_problem(receiver, m->items[i]->object), m);
     note_items(&(struct batch){notifications, receiver, rules, 0}, m, wall_ms);
     if (m->missed)
         return;
     receiver->number = m->number;
     receiver->trouble[0] = receiver->sender[0] = '\0';
-    if (m->closes_former) /* The recovery that people read follows at once. */
-        notified_close_former(receiver, m->incident);
-    else
+    notified_update_former(receiver, m);
+    if (!m->is_of_former) /* The message that people read follows at once. */
         receiver->last_wall_ms = wall_ms;
     if (m->moves_index != 0) {
         receiver->moves_index = m->moves_index;

@@ -54,9 +54,11 @@ static bool is_valid(const Ephor__ProblemRecord *record)
     const Ephor__ProblemCourse *c = record->course;
     return c != NULL && record->key[0] != '\0' && strlen(record->key) < ID_SIZE &&
            strlen(record->cause) < ID_SIZE && strlen(record->successor) < NAME_SIZE &&
-           c->state <= STATE_UNKNOWN && c->impact <= IMPACT_DOWN && c->gravity <= GRAVITY_DOWN &&
-           c->peak <= GRAVITY_DOWN && c->end <= END_MERGED && c->quiet <= QUIET_TOLERATED &&
-           c->subsumed <= SUBSUMED_FOR_ALL && has_valid_times(c);
+           strlen(record->service) < NAME_SIZE && strlen(record->node) < NAME_SIZE &&
+           strlen(record->check) < ID_SIZE && c->state <= STATE_UNKNOWN &&
+           c->impact <= IMPACT_DOWN && c->gravity <= GRAVITY_DOWN && c->peak <= GRAVITY_DOWN &&
+           c->end <= END_MERGED && c->quiet <= QUIET_TOLERATED && c->subsumed <= SUBSUMED_FOR_ALL &&
+           has_valid_times(c);
 }
 
 /* A controller that went on without the memory would differ from the others. */

@@ -29,7 +29,7 @@ enum problem_gravity {
 enum problem_end {
     END_RECOVERED,
     END_STOPPED,    /* An operator has stopped its service. */
-    END_UNMEASURED, /* Its check does not apply where the service runs now. */
+    END_UNMEASURED, /* Its check was removed, or does not apply where the service runs now. */
     END_REMOVED,
     END_RENAMED,
     END_MERGED, /* It lasts, but another problem describes it. */

@@ -82,6 +82,8 @@ bool __wrap_delivery_start(struct delivery *delivery, const Ephor__Receiver *rec
     buf_close(&details);
     if (notice->kind == NOTICE_PROBLEM)
         text_format(inbox->news, sizeof(inbox->news), "%s\n%s", inbox->title, inbox->details);
+    if (strstr(inbox->details, "may not have arrived") != NULL)
+        text_copy(inbox->missed, sizeof(inbox->missed), inbox->details);
     inbox->acknowledgements += notice->kind == NOTICE_ACKNOWLEDGEMENT;
     follow_incident(inbox, notice);
     return true;
@@ -154,7 +156,7 @@ static void commit(void)
 
 static void deliver(struct inbox *inbox)
 {
-    if (inbox->delivery != 0)
+    if (inbox->delivery != 0 && !inbox->is_silent)
         delivered(notifier, inbox->delivery, inbox->is_broken ? ERR_REFUSED : ERR_OK, false,
                   "refused");
     inbox->delivery = 0;

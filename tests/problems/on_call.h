@@ -18,9 +18,11 @@ enum { AFTER_S = 10, NOTIFIED_S = AFTER_S + 15, ESCALATION_S = 60 };
 struct inbox {
     int problems, recoveries, attempts;
     bool is_broken;
+    bool is_silent;                                   /* It gets messages, but does not answer. */
     char title[TITLE_SIZE], details[2048], link[384]; /* of the last message */
     char news[2048];             /* the title and details of the last message about a new problem */
     int acknowledgements, pages; /* A page is a message whose incident was not open. */
+    char missed[2048]; /* the details of the last message about one that may not have arrived */
     int open_count;
     char open[16][NOTICE_KEY_SIZE];
     uint64_t delivery; /* It is on its way, unless this is 0. */

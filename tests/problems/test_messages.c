@@ -108,7 +108,7 @@ TEST(a_repaired_receiver_is_no_problem_any_more, .rows = 2)
     pass_seconds(2 * ESCALATION_S);
     ASSERT_CONTAINS(boss.title, "[OK] receiver pager");
     ASSERT_CONTAINS(pager.details, _i == 0 ? "it has missed messages"
-                                           : "expires in 2 days\"; the message about it could not");
+                                           : "expires in 2 days\"; the message about it may not");
     ck_assert_int_eq(pager.problems, 0);
     ck_assert_int_eq(pager.recoveries, 1);
 }

@@ -140,6 +140,22 @@ def test_a_removed_or_renamed_host_is_not_called_ok(office):
     claim("is now monitored as other" in office.ctl("journal"), "the journal does not say why it ended")
 
 
+def test_a_removed_check_closes_its_problem_and_a_new_receiver_has_new_keys(office):
+    office.begin(office.pager())
+    office.submit("h1", 2)
+    office.expect("h1 rings", lambda: len(office.pages) == 1)
+    with open(office.conf, encoding="utf-8") as file:
+        text = file.read()
+    for name, path in (("gone", "elsewhere"), ("r", "pager")):
+        office.write("ephor.conf", text.replace("{ r :", f"{{ {name} :").replace("/pager", f"/{path}"), 0o644)
+        office.ctl("config", "apply", "--yes")
+    office.submit("h2", 2)
+    office.expect("h2 rings", lambda: len(office.pages) >= 2 and "h2" in str(office.posts[-1]))
+    office.write("ephor.conf", text.replace('apply = [ "*" ]', 'apply = [ "h1" ]'), 0o644)
+    office.ctl("config", "apply", "--yes")
+    office.expect("h2 is closed", lambda: "CLOSED] h2" in str(office.posts))
+
+
 def test_an_outage_is_told_after_a_pause_that_the_receiver_asked_for(office):
     refused = []
     office.begin(office.webhook())
@@ -150,7 +166,7 @@ def test_an_outage_is_told_after_a_pause_that_the_receiver_asked_for(office):
     office.expect("it is tried again", lambda: len(refused) > 1)
     office.refusal = None
     claim(refused[1] - refused[0] >= 12, "the pause was not kept")
-    office.expect("the outage is told", lambda: office.said("could not be delivered"))
+    office.expect("the outage is told", lambda: office.said("may not have arrived"))
 
 
 def test_a_missing_result_is_reported_although_the_controller_keeps_restarting(office):

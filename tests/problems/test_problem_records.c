@@ -150,8 +150,49 @@ TEST(an_outage_during_a_pause_of_the_receiver_is_reported)
     pager.is_broken = false;
     replace_notifier();
     pass_seconds(NOTIFIED_S);
-    ASSERT_CONTAINS(pager.details, "web is ok again after");
-    ASSERT_CONTAINS(pager.details, "could not be delivered");
+    ASSERT_CONTAINS(pager.missed, "web is ok again after");
+}
+
+/* The pager opens the incident, but its answer never reaches the leader. */
+TEST(an_unconfirmed_incident_is_closed_and_its_key_is_not_reused, .rows = 2)
+{
+    if (_i == 1)
+        set_disk(STATE_WARNING, LONG_S);
+    int pages = pager.pages;
+    pager.is_silent = true;
+    set_disk(STATE_CRITICAL, NOTIFIED_S);
+    ck_assert_int_eq(pager.pages, pages + 1);
+    pager.is_silent = false;
+    pager.delivery = 0;
+    set_disk(STATE_OK, 0);
+    set_web(STATE_CRITICAL, AFTER_S);
+    replace_notifier();
+    pass_seconds(LONG_S);
+    ck_assert_int_eq(pager.pages, pages + 2);
+    ck_assert_int_eq(pager.open_count, 1);
+}
+
+TEST(an_acknowledgement_reaches_each_incident_of_its_problem)
+{
+    set_disk(STATE_WARNING, LONG_S);
+    set_disk(STATE_CRITICAL, LONG_S);
+    acknowledge("n1");
+    replace_notifier();
+    pass_seconds(LONG_S);
+    ck_assert_int_eq(pager.acknowledgements, 2);
+    ck_assert_int_eq(boss.acknowledgements, 1);
+}
+
+TEST(alertmanager_keeps_an_alert_that_is_handled, .rows = 2)
+{
+    Ephor__Receiver *receiver = play.feed.machine.policy->receivers[0];
+    receiver->kind = EPHOR__RECEIVER_KIND__ALERTMANAGER;
+    receiver->repeat_ms = 1000 * ESCALATION_S;
+    set_disk(STATE_WARNING, NOTIFIED_S);
+    ck_assert(ask_silence((Ephor__SilenceKind)_i, "n1", 3600000));
+    set_disk(_i == EPHOR__SILENCE_KIND__DOWNTIME ? STATE_CRITICAL : STATE_WARNING, LONG_S);
+    ck_assert_int_eq(pager.attempts, 1 + LONG_S / ESCALATION_S);
+    ASSERT_CONTAINS(pager.title, "[STILL WARNING]");
 }
 
 TEST(a_steady_problem_writes_nothing)

@@ -71,6 +71,6 @@ void couriers_match(struct notifier *n)
         struct courier *courier = &n->couriers[n->courier_count++];
         *courier = (struct courier){.step = COURIER_FREE, .place = i};
         text_copy(courier->receiver, sizeof(courier->receiver), policy->receivers[i]->name);
-        courier->knows_cut_off = cut_off_is_marked(n->dir, courier->receiver);
+        courier->cut_off_incidents = cut_off_count_marked(n->dir, courier->receiver);
     }
 }

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -126,25 +127,28 @@ static bool name_mark(const char *dir, const char *receiver, char path[PATH_MAX]
     return dir[0] != '\0' && text_is_name(receiver);
 }
 
-bool cut_off_is_marked(const char *dir, const char *receiver)
+uint32_t cut_off_count_marked(const char *dir, const char *receiver)
 {
     char path[PATH_MAX];
-    return name_mark(dir, receiver, path) && access(path, F_OK) == 0;
+    struct stat status;
+    if (!name_mark(dir, receiver, path) || stat(path, &status) != 0)
+        return 0;
+    return 1 + (uint32_t)(status.st_size < CUT_OFF_INCIDENTS_MAX ? status.st_size : 0);
 }
 
-void cut_off_mark(const char *dir, const char *receiver, bool is_open)
+void cut_off_mark(const char *dir, const char *receiver, uint32_t incidents)
 {
     char path[PATH_MAX];
     if (!name_mark(dir, receiver, path))
         return;
-    if (!is_open) {
+    if (incidents == 0) {
         unlink(path);
         return;
     }
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || ftruncate(fd, incidents - 1) != 0)
+        log_warning("notice", "cannot write %s: %s; after a restart, %s would get no recovery",
+                    path, strerror(errno), receiver);
     if (fd >= 0)
         close(fd);
-    else
-        log_warning("notice", "cannot create %s: %s; after a restart, %s would get no recovery",
-                    path, strerror(errno), receiver);
 }

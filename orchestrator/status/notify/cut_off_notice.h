@@ -17,9 +17,13 @@ bool cut_off_hears_only_beacons(const struct feed *feed);
 /* Writes text and advice, and returns the number of services that are down. */
 uint32_t cut_off_describe(const struct view *view, struct notice_item *item);
 
-/* An empty file in `dir` marks each receiver that awaits the recovery, because the repair often
- * includes a restart of the sender. With "" as `dir`, nothing is stored. */
-bool cut_off_is_marked(const char *dir, const char *receiver);
-void cut_off_mark(const char *dir, const char *receiver, bool is_open);
+/* A pager gets another incident each time that more services are down, up to this number. */
+enum { CUT_OFF_INCIDENTS_MAX = 64 };
+
+/* A file in `dir` marks each receiver that awaits the recovery, because the repair often includes a
+ * restart of the sender. Its size is the number of further incidents. With "" as `dir`, nothing is
+ * stored. */
+uint32_t cut_off_count_marked(const char *dir, const char *receiver);
+void cut_off_mark(const char *dir, const char *receiver, uint32_t incidents);
 
 #endif

@@ -70,9 +70,9 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
     }
     courier->failures = 0;
     if (courier->tells_cut_off) {
-        courier->knows_cut_off = !courier->tells_end;
+        courier->cut_off_incidents = courier->sent_incidents;
         courier->known_down = courier->sent_down;
-        cut_off_mark(n->dir, courier->receiver, courier->knows_cut_off);
+        cut_off_mark(n->dir, courier->receiver, courier->cut_off_incidents);
     }
     if (courier->told == NULL)
         courier_release(courier);
@@ -344,11 +344,14 @@ static void look_at(struct notifier *n, const struct view *view,
 {
     struct notify_selection selection;
     uint32_t *items = calloc(problems->count + 1, sizeof(*items));
+    bool has_records = view->core->rules >= RULES_PROBLEMS;
     if (notify_selection_init(&selection, view, problems) && items != NULL)
         serve_all(n, &selection,
-                  &(struct notify_due){.items = items,
-                                       .is_relevant = selection.is_relevant,
-                                       .has_records = view->core->rules >= RULES_PROBLEMS});
+                  &(struct notify_due){
+                      .items = items,
+                      .is_relevant = selection.is_relevant,
+                      .first_number = has_records ? machine_policy_number(&n->feed->machine) : 0,
+                      .has_records = has_records});
     notify_selection_close(&selection);
     free(items);
 }
@@ -392,8 +395,8 @@ static void find_due(struct notifier *n)
 
 static bool needs_cut_off(const struct courier *courier, bool is_over, uint32_t down)
 {
-    if (is_over || !courier->knows_cut_off)
-        return courier->knows_cut_off == is_over;
+    if (is_over || courier->cut_off_incidents == 0)
+        return (courier->cut_off_incidents > 0) == is_over;
     return down > courier->known_down && now_mono_ms() - courier->cut_off_sent_ms >= WORSE_MS;
 }
 
@@ -418,9 +421,14 @@ static void report_cut_off(struct notifier *n, const struct view *view)
             !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
             continue;
         uint64_t key = notice_hash(n, n->feed->controller_name, n->feed->machine.index);
-        notice_sign(&notice, notice_hash(n, n->feed->controller_name, 0),
+        uint32_t open = courier->cut_off_incidents;
+        bool opens = open == 0 || (notify_deduplicates(receiver) && open < CUT_OFF_INCIDENTS_MAX);
+        courier->sent_incidents = view == NULL ? open - 1 : open + opens;
+        notice.is_of_former = view == NULL && open > 1;
+        notice_sign(&notice,
+                    notice_hash(n, n->feed->controller_name,
+                                view == NULL ? open - 1 : courier->sent_incidents - 1),
                     notice_hash_more(key, &down, sizeof(down)));
-        courier->tells_end = view == NULL;
         courier->sent_down = down;
         courier->cut_off_sent_ms = now_mono_ms();
         courier->tells_cut_off = start(n, courier, receiver, &notice);

@@ -55,6 +55,9 @@ void notifier_announce(struct notifier *n, struct courier *courier)
 {
     courier->step = COURIER_ANNOUNCES;
     courier->until_ms = now_mono_ms() + ANNOUNCE_MS;
+    /* If this controller fails before it knows more, the pager may have opened an incident. */
+    if (courier->told->reassigns)
+        notifier_record_missed(n, courier_receiver(n, courier), courier->told);
     propose_sender(n, courier, false);
 }
 
@@ -156,6 +159,15 @@ void notifier_note_refusals(struct notifier *n)
                   delivery_refusal(n->delivery, n->feed->notices[i].receiver));
 }
 
+static bool is_unrecorded(const struct notified_receiver *known, const Ephor__Notification *m,
+                          const char *key)
+{
+    const struct notified_problem *told = notifications_notified(known, key);
+    return told == NULL || (m->reassigns && !told->is_missed && told->incident != m->incident &&
+                            told == notifications_notified(known, m->items[0]->object) &&
+                            notified_find_former(known, m->incident) == NULL);
+}
+
 void notifier_record_missed(struct notifier *n, const Ephor__Receiver *receiver,
                             Ephor__Notification *told)
 {
@@ -167,9 +179,10 @@ void notifier_record_missed(struct notifier *n, const Ephor__Receiver *receiver,
         return;
     for (size_t i = 0; i < told->n_items && !told->missed; i++)
         told->missed = told->items[i]->state != EPHOR__STATE__STATE_OK &&
-                       notifications_notified(known, told->items[i]->object) == NULL;
+                       is_unrecorded(known, told, told->items[i]->object);
     if (told->missed)
         propose(n, told);
+    told->missed = false;
 }
 
 /* ---------------------------------------------------------------- problems */

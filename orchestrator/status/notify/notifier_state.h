@@ -29,9 +29,9 @@ struct courier { /* what is under way to one receiver */
     uint32_t failures; /* in a row */
     bool is_probing;   /* The message only finds out whether the receiver works again. */
     int64_t probe_ms, probe_pause_ms; /* the monotonic time of the next one; the pause before it */
-    bool knows_cut_off;               /* it was told that this controller is */
+    uint32_t cut_off_incidents;       /* that are open, because this controller is cut off */
     bool tells_cut_off;               /* COURIER_SENDS: that, or its end */
-    bool tells_end;                   /* ... the latter */
+    uint32_t sent_incidents;          /* ... and so many are open once it has arrived */
     uint32_t known_down, sent_down; /* services that it knows to be down meanwhile; is being sent */
     int64_t cut_off_sent_ms;        /* monotonic */
 };

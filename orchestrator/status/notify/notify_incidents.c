@@ -59,6 +59,31 @@ static uint64_t find_incident(const struct look *look, uint32_t i, bool may_reas
     return may_reassign ? 0 : told->incident;
 }
 
+/* A message that was not confirmed may have opened its incident all the same. Only a repetition of
+ * that message may have its number. */
+static uint64_t number_new_incident(const struct look *look)
+{
+    const struct notified_receiver *record = look->record;
+    uint64_t last = 0;
+    for (uint32_t i = 0; record != NULL && i < record->count; i++)
+        last = record->problems[i].incident > last ? record->problems[i].incident : last;
+    for (uint32_t i = 0; record != NULL && i < record->former_count; i++)
+        last = record->formers[i].incident > last ? record->formers[i].incident : last;
+    if (record == NULL || last <= record->number)
+        return look->due->number;
+    const struct former_incident *former = notified_find_former(record, last);
+    bool has_part = false, has_other = false;
+    for (uint32_t k = 0; k < look->due->count; k++) {
+        const struct notified_problem *told = look_record(look, look->due->items[k]);
+        has_other |= told == NULL;
+        has_part |= told != NULL && (told->incident == last ||
+                                     (former != NULL && strcmp(former->object, told->object) == 0));
+    }
+    if (has_part && !has_other)
+        return last;
+    return last < look->due->number ? look->due->number : last + 1;
+}
+
 /* The worst problem decides, unless another one has a different root or needs a page of its own. */
 void notify_choose_incident(const struct look *look)
 {
@@ -72,6 +97,8 @@ void notify_choose_incident(const struct look *look)
                                                     : notify_root(other) != notify_root(first))
             incident = 0;
     }
+    if (incident == 0)
+        due->number = number_new_incident(look);
     due->incident = incident != 0 ? incident : due->number;
     due->reassigns = incident == 0 && may_reassign;
 }

@@ -84,9 +84,6 @@ enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_pr
 int64_t notify_eased_ms(const Ephor__Receiver *receiver, const struct notify_problem *problem,
                         int64_t now_ms);
 
-/* May it ignore a message whose incident it already has? */
-bool notify_deduplicates(const Ephor__Receiver *receiver);
-
 /* Rule 10: sets the incident of a message with news, whose items are sorted. */
 void notify_choose_incident(const struct look *look);
 

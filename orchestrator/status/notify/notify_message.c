@@ -28,6 +28,15 @@ static const struct notified_problem *told_of(const struct notify_message *m,
         problem->object);
 }
 
+/* Alertmanager is sent such an alert as it knows it. */
+static bool is_only_renewed(const struct notify_message *m, uint32_t i)
+{
+    const struct notified_problem *told = told_of(m, problem_at(m, i));
+    return m->receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER && !is_over(m, i) &&
+           !m->due->has_improved && told != NULL &&
+           notify_is_withheld(m->receiver, told, problem_at(m, i));
+}
+
 /* Only the problems that a message lists are described. Returns `row`, or NULL if it has none. */
 static const struct problem *describe(const struct notify_message *m,
                                       const struct notify_problem *problem, struct problem *row)
@@ -222,7 +231,7 @@ static void write_end(const struct notify_message *m, const struct notify_proble
 {
     static const char *const ends[] = {[END_RECOVERED] = "is ok again",
                                        [END_STOPPED] = "is stopped on request",
-                                       [END_UNMEASURED] = "is no longer checked there",
+                                       [END_UNMEASURED] = "is no longer checked",
                                        [END_REMOVED] = "is no longer monitored",
                                        [END_RENAMED] = "is no longer monitored under this name",
                                        [END_MERGED] = "is ok again"};
@@ -254,7 +263,7 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
         add_text(item, "%s ", check + 1);
     write_end(m, problem, item);
     if (item->since_wall_ms > began_ms)
-        add_text(item, item->is_abandoned ? ", while it had failed for %s" : " after %s",
+        add_text(item, item->is_abandoned ? "; it had failed for %s" : " after %s",
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
     if (problem->state != STATE_OK)
         add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
@@ -265,7 +274,7 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
         !text_has_word(told->text, record->cause))
         add_text(item, ", caused by %s", record->cause);
     if (told->is_missed)
-        add_text(item, "; the message about it could not be delivered");
+        add_text(item, "; the message about it may not have arrived");
 }
 
 static void write_acknowledged(const struct notify_message *m, const struct notify_problem *problem,
@@ -324,6 +333,14 @@ static void write_item(const struct notify_message *m, uint32_t i, struct notice
                   service_name(core_service(core, problem->service)));
     if (problem->node != NONE && strcmp(item->object, item->service) != 0)
         text_copy(item->node, sizeof(item->node), core_node(core, problem->node)->name);
+    const Ephor__ProblemRecord *record = record_of(m, problem);
+    if (problem->service == NONE && problem->node == NONE && record != NULL) {
+        text_copy(item->service, sizeof(item->service), record->service);
+        if (strcmp(item->object, item->service) != 0)
+            text_copy(item->node, sizeof(item->node), record->node);
+    }
+    if (is_only_renewed(m, i))
+        item->state = item->before;
     if (is_over(m, i))
         write_ended(m, problem, item);
     else if (m->due->kind == NOTICE_ACKNOWLEDGEMENT)
@@ -426,7 +443,7 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
     notice->item_total = m->due->count;
     notice->ended_total = m->due->ended;
     notice->has_improved = m->due->has_improved;
-    notice->closes_former = m->due->closes_former;
+    notice->is_of_former = m->due->is_of_former;
     notice->item_count = 0;
     for (uint32_t i = 0; i < m->due->count && notice->item_count < NOTICE_ITEMS_MAX; i++)
         if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)
@@ -497,7 +514,9 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
     ephor__notified_item__init(&to->item);
     to->item.object = (char *)(uintptr_t)problem->object;
     to->item.state = is_over(m, i) ? EPHOR__STATE__STATE_OK : (Ephor__State)problem->state;
-    if (is_over(m, i) || m->view->core->rules < RULES_TRUTHFUL)
+    if (is_only_renewed(m, i))
+        to->item.state = (Ephor__State)notified_last_state(told_of(m, problem));
+    if (is_over(m, i) || is_only_renewed(m, i) || m->view->core->rules < RULES_TRUTHFUL)
         return;
     ephor__notified_details__init(to->item.details = &to->details);
     write_name(m, problem, to->name);
@@ -526,7 +545,8 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
 static bool is_only_mentioned(const struct notify_message *m, uint32_t i)
 {
     const struct notify_problem *problem = problem_at(m, i);
-    if (is_over(m, i) || m->due->has_improved || m->due->kind == NOTICE_ACKNOWLEDGEMENT)
+    if (is_over(m, i) || m->due->has_improved || m->due->kind == NOTICE_ACKNOWLEDGEMENT ||
+        is_only_renewed(m, i))
         return false;
     return notify_is_handled(m->receiver, problem) || notify_is_mute(problem) ||
            (m->due->ended > 0 && m->receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER &&
@@ -539,7 +559,7 @@ Ephor__Notification *notify_message_record(const struct notify_message *m)
     struct record_item *items = calloc(m->due->count + 1, sizeof(*items));
     told.items = calloc(m->due->count + 1, sizeof(Ephor__NotifiedItem *));
     for (uint32_t i = 0; items != NULL && told.items != NULL && i < m->due->count; i++) {
-        if (m->due->closes_former || is_only_mentioned(m, i))
+        if (m->due->is_of_former || is_only_mentioned(m, i))
             continue;
         fill_record(m, i, &items[i]);
         told.items[told.n_items++] = &items[i].item;
@@ -547,9 +567,9 @@ Ephor__Notification *notify_message_record(const struct notify_message *m)
     told.receiver = m->receiver->name;
     told.number = m->due->number;
     told.acknowledges = m->due->kind == NOTICE_ACKNOWLEDGEMENT;
-    told.reminder = m->due->kind == NOTICE_REMINDER || told.acknowledges || m->due->closes_former;
+    told.reminder = m->due->kind == NOTICE_REMINDER || told.acknowledges || m->due->is_of_former;
     told.reassigns = m->due->reassigns;
-    told.closes_former = m->due->closes_former;
+    told.is_of_former = m->due->is_of_former;
     if (m->view->core->rules >= RULES_TRUTHFUL)
         told.incident = m->due->incident;
     if (items != NULL && told.items != NULL)

@@ -106,7 +106,7 @@ static bool find_former_incident(struct look *look)
             look->due->kind = NOTICE_RECOVERY;
             look->due->ended = 1;
             look->due->incident = look->record->formers[k].incident;
-            return look->due->closes_former = true;
+            return look->due->is_of_former = true;
         }
     }
     return false;
@@ -208,6 +208,21 @@ static bool gather_acknowledged(struct look *look, uint64_t incident)
     return look->due->count > 0;
 }
 
+/* The incidents that these problems have left come first, each with a copy of the message. */
+static void prefer_former(struct look *look)
+{
+    for (uint32_t k = 0; k < look->record->former_count; k++) {
+        const struct former_incident *former = &look->record->formers[k];
+        for (uint32_t i = 0; i < look->due->count && !former->is_acknowledged; i++) {
+            if (strcmp(former->object, look->problems[look->due->items[i]].object) != 0)
+                continue;
+            look->due->incident = former->incident;
+            look->due->is_of_former = true;
+            return;
+        }
+    }
+}
+
 /* Rule 12. Alertmanager has silences of its own. */
 static bool find_acknowledgement(struct look *look)
 {
@@ -222,6 +237,7 @@ static bool find_acknowledgement(struct look *look)
         if (gather_acknowledged(look, incident)) {
             look->due->kind = NOTICE_ACKNOWLEDGEMENT;
             look->due->incident = incident;
+            prefer_former(look);
             return true;
         }
     }
@@ -310,13 +326,14 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
                         .due = due};
     due->kind = NOTICE_PROBLEM;
     due->number = record == NULL ? 1 : record->number + 1;
+    due->number = due->number > due->first_number ? due->number : due->first_number;
     due->incident = due->count = due->ended = 0;
     due->next_wall_ms = NEVER;
-    due->has_improved = due->reassigns = due->closes_former = false;
+    due->has_improved = due->reassigns = due->is_of_former = false;
     if (!find_news(&look) && !find_former_incident(&look) && !find_ends(&look) &&
         !find_improvements(&look) && !find_acknowledgement(&look) && !find_reminder(&look))
         return false;
-    int64_t allowed_ms = notify_allowed_ms(receiver, due->closes_former ? NULL : record, now);
+    int64_t allowed_ms = notify_allowed_ms(receiver, due->is_of_former ? NULL : record, now);
     if (allowed_ms > now.wall_ms) {
         due->next_wall_ms = allowed_ms;
         return false;

@@ -191,15 +191,34 @@ static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_pro
                       min_of(receiver->after_ms, ALONE_MS));
 }
 
+bool notify_is_withheld(const Ephor__Receiver *receiver, const struct notified_problem *told,
+                        const struct notify_problem *problem)
+{
+    return notify_is_handled(receiver, problem) ||
+           (knows_cause(receiver, problem) &&
+            (told != NULL || !precedes_cause(receiver, problem))) ||
+           is_unasked(problem) || problem->is_unconfirmed ||
+           !is_bad_enough(receiver, problem->state) || !notify_is_selected(receiver, problem);
+}
+
+static enum news judge_withheld(const Ephor__Receiver *receiver,
+                                const struct notified_problem *told,
+                                const struct notify_problem *problem, int64_t now_ms,
+                                int64_t *due_ms)
+{
+    if (receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER || receiver->repeat_ms == 0 ||
+        told == NULL || problem->state == STATE_OK || !notify_is_selected(receiver, problem))
+        return NEWS_NONE;
+    *due_ms = past(told->last_wall_ms, now_ms) + receiver->repeat_ms;
+    return NEWS_REMINDER;
+}
+
 enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_problem *told,
                        const struct notify_problem *problem, int64_t now_ms, int64_t *due_ms)
 {
     *due_ms = NEVER;
-    if (notify_is_handled(receiver, problem) ||
-        (knows_cause(receiver, problem) && (told != NULL || !precedes_cause(receiver, problem))) ||
-        is_unasked(problem) || problem->is_unconfirmed ||
-        !is_bad_enough(receiver, problem->state) || !notify_is_selected(receiver, problem))
-        return NEWS_NONE;
+    if (notify_is_withheld(receiver, told, problem))
+        return judge_withheld(receiver, told, problem, now_ms, due_ms);
     if (told == NULL || told->is_missed) {
         *due_ms = max_of(begin_ms(receiver, problem, now_ms), earliest_ms(problem, now_ms));
         return NEWS_NEW;

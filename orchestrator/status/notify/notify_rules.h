@@ -87,9 +87,11 @@ struct notify_due {
     uint64_t incident; /* number of the first message about it */
     uint32_t *items;   /* places of problems, worst first; room for all, given by the caller */
     const bool *is_relevant; /* of each problem, given by the caller; NULL: all are */
-    bool has_records;        /* The caller says whether the log has RULES_PROBLEMS. */
-    bool reassigns;     /* Problems that the receiver knows leave their incidents for this one. */
-    bool closes_former; /* See struct notice. */
+    /* The caller gives a number above all that a removed receiver of this name has used. */
+    uint64_t first_number;
+    bool has_records;  /* The caller says whether the log has RULES_PROBLEMS. */
+    bool reassigns;    /* Problems that the receiver knows leave their incidents for this one. */
+    bool is_of_former; /* See struct notice. */
     uint32_t count;
     uint32_t ended;       /* the last so many of them are over, for this receiver */
     bool has_improved;    /* See struct notice. */
@@ -100,6 +102,11 @@ struct notify_due {
 bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver *record,
                  const struct notify_problem *problems, uint32_t count, struct notify_time now,
                  struct notify_due *due);
+
+/* Does a rule keep a problem that lasts from this receiver? Alertmanager still gets what it knows,
+ * because it takes an alert that is not renewed for a recovery. */
+bool notify_is_withheld(const Ephor__Receiver *receiver, const struct notified_problem *told,
+                        const struct notify_problem *problem);
 
 /* Is this receiver owed a message that says more than that the problem lasts? */
 bool notify_has_news(const Ephor__Receiver *receiver, const struct notified_problem *told,
@@ -117,6 +124,9 @@ int64_t notify_state_since_ms(const struct notify_problem *problem);
 
 /* The end of its chain of causes; itself if it has none. */
 const struct notify_problem *notify_root(const struct notify_problem *problem);
+
+/* May it ignore a message whose incident it already has? */
+bool notify_deduplicates(const Ephor__Receiver *receiver);
 
 bool notify_selects_ephor(const Ephor__Receiver *receiver);
 

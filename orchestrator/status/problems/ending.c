@@ -50,15 +50,17 @@ Ephor__ProblemCourse course_of_absence(const struct view *view, const char *key,
                                        const Ephor__ProblemCourse *last, struct object *about)
 {
     const struct machine *machine = &view->feed->machine;
+    const Ephor__ProblemRecord *record = problem_records_find(&machine->problems, key);
     if (!object_find(view->core, key, about)) {
-        const Ephor__ProblemRecord *record = problem_records_find(&machine->problems, key);
         if (record != NULL && record->successor[0] != '\0')
             return ended(END_RENAMED);
         return ended(last->has_object ? END_REMOVED : END_RECOVERED);
     }
     if (about->service != NONE && core_service(view->core, about->service)->is_stopped)
         return ended(END_STOPPED);
-    if (is_unmeasured(view->core, about))
+    bool has_lost_check = record != NULL && record->check[0] != '\0' &&
+                          core_find_check(view->core, record->check) == NONE;
+    if (has_lost_check || is_unmeasured(view->core, about))
         return ended(END_UNMEASURED);
     Ephor__ProblemCourse course = course_of_state(remaining_state(view, about));
     if (course.state == STATE_OK)

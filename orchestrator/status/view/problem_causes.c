@@ -259,7 +259,9 @@ static void link_member_check(const struct links *l, int32_t i)
     int32_t owner =
         l->member[f.about.member] != NONE ? l->member[f.about.member] : l->service[f.about.service];
     int32_t cause = explain_check(l, f.about.node, symptom);
-    if (cause == NONE && is_member_down &&
+    bool only_warns = owner != NONE && links_at(l, owner)->is_of_check &&
+                      view_check_serves(l->core, links_at(l, owner)->check);
+    if (cause == NONE && is_member_down && !only_warns &&
         (is_unconnected || (check_has_power(check) && view_check_fails(l->core, f.check))))
         cause = owner;
     if (cause == NONE)

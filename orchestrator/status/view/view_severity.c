@@ -5,6 +5,7 @@
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/coverage.h"
 #include "orchestrator/status/view/locale.h"
@@ -49,6 +50,14 @@ static enum state state_of_member(const struct core *core, int32_t i)
     return health_state(health_of_member(core, i), (enum state)core_member(core, i)->verdict);
 }
 
+/* A service has survived the loss of an earlier member, which may well have been planned. */
+static bool has_failed_later(const struct core *core, int32_t member, int32_t other)
+{
+    enum { SAME_EVENT_MS = 10000 };
+    return onset_of_member(core, core_member(core, member)) >
+           onset_of_member(core, core_member(core, other)) + SAME_EVENT_MS;
+}
+
 int32_t view_failing_member(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -56,7 +65,9 @@ int32_t view_failing_member(const struct core *core, int32_t service)
     enum state state = STATE_OK;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         enum state own = state_of_member(core, i);
-        if ((s->is_spread || s->active == NONE || s->active == i) && state_is_worse(own, state) &&
+        bool is_worse = state_is_worse(own, state) ||
+                        (own == STATE_CRITICAL && own == state && has_failed_later(core, i, worst));
+        if ((s->is_spread || s->active == NONE || s->active == i) && is_worse &&
             !membership_is_excused(core, i)) {
             worst = i;
             state = own;
