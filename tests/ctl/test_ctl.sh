@@ -202,7 +202,7 @@ run 2 'that month has fewer days' downtime n1 --at '2099-02-30 22:00' --for 1h
 run 0 'no notifications meanwhile' downtime n1 --at 2h --for 1h
 run 0 'downtime of n1 by root via ephorctl, from ' status
 run 0 'the downtime of n1 has ended' downtime n1 --off
-run 0 'even if it causes an outage' downtime n1 --for 1h
+run 0 'unless a service with other members goes down' downtime n1 --for 1h
 play "opinion web/n1/http 1 slow"
 run 0 'ephorctl downtime n1 --off' why web
 play "opinion web/n1/http 0 fine"
