@@ -376,7 +376,8 @@ TEST(unready_members_that_are_dropped_stay_lost, .rows = 2)
     set("abc", ABSENT, true, 5);
     ck_assert_str_eq(traffic_of(0), "abc");
     set("abc", ABSENT, false, 300);
-    EXPECT("", _i == 0 ? "[shop critical]" : "");
+    /* They still served when the first message was sent. */
+    EXPECT("", _i == 0 ? "[shop critical][shop critical]" : "");
 }
 
 TEST(readiness_that_comes_and_goes_is_one_message)
@@ -424,6 +425,15 @@ TEST(a_replacement_may_come_first)
     set("d", LISTED, true, 5);
     set("a", LEAVING, false, 60);
     EXPECT("bcd", "[shop warning][shop ok]");
+}
+
+TEST(the_loss_of_the_last_member_is_news)
+{
+    start_row(1, "30s", "abc");
+    set("c", LISTED, false, 300);
+    EXPECT("ab", "[shop critical]");
+    set("ab", LISTED, false, 300);
+    ck_assert_str_eq(world.messages, "[shop critical]");
 }
 
 TEST(a_crash_loop_is_one_message, .rows = 18)

@@ -195,6 +195,17 @@ TEST(alertmanager_keeps_an_alert_that_is_handled, .rows = 2)
     ASSERT_CONTAINS(pager.title, "[STILL WARNING]");
 }
 
+TEST(a_standby_that_flaps_is_one_problem)
+{
+    for (int i = 0; i < 10; i++) {
+        report_failure(WEB_ON_N2, EPHOR__CAUSE__CAUSE_REFUSED);
+        pass_seconds(2 * AFTER_S);
+        play_opinion(&play, WEB_ON_N2, STATE_OK, "fine");
+        pass_seconds(AFTER_S / 2);
+    }
+    ck_assert_int_le(pager.recoveries, 3); /* until it counts as flapping */
+}
+
 TEST(a_steady_problem_writes_nothing)
 {
     set_disk(STATE_WARNING, 1);

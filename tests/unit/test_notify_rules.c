@@ -137,6 +137,31 @@ static void told(const char *object, enum state state)
 
 /* ---------------------------------------------------------------- the rules */
 
+TEST(an_overdue_result_does_not_end_a_failure)
+{
+    ops.severity = EPHOR__STATE__STATE_CRITICAL;
+    told("backup", STATE_CRITICAL);
+    becomes("backup", STATE_UNKNOWN)->is_stale = true;
+    now_ms += HOUR;
+    quiet();
+}
+
+TEST(alertmanager_gets_only_renewals_outside_of_its_hours)
+{
+    ops.kind = EPHOR__RECEIVER_KIND__ALERTMANAGER;
+    ops.repeat_ms = MINUTE;
+    told("web", STATE_CRITICAL);
+    Ephor__Hours week = EPHOR__HOURS__INIT, night = EPHOR__HOURS__INIT, *hours[] = {&week, &night};
+    week.days = 31; /* mon-fri */
+    week.from_minute = 8 * 60;
+    week.to_minute = 18 * 60;
+    ops.hours = hours;
+    ops.n_hours = 1;
+    becomes("db", STATE_CRITICAL);
+    now_ms += 8 * HOUR;
+    ck_assert_str_eq(next(), "reminder web");
+}
+
 TEST(a_problem_is_told_after_it_has_lasted)
 {
     quiet();

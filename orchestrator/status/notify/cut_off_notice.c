@@ -76,7 +76,7 @@ static bool has_failing_vip(const struct view *view, const struct service *s)
 }
 
 /* The other controller may have moved the services, so only their addresses can be judged. */
-static uint32_t describe_beacons(const struct view *view, struct notice_item *item)
+static void describe_beacons(const struct view *view, struct notice_item *item)
 {
     const char *other = quorum_loss_name(view->feed->state, view->feed->state->left_out_by);
     uint32_t down = 0;
@@ -92,18 +92,38 @@ static uint32_t describe_beacons(const struct view *view, struct notice_item *it
                       "run 'ephorctl status' on %s, and check that no firewall blocks the port of "
                       "the cluster (7473 by default)",
                       other);
+}
+
+uint64_t cut_off_find_down(const struct view *view, const Ephor__Receiver *receiver)
+{
+    const struct notifications *notifications = &view->feed->machine.notifications;
+    bool has_all = receiver->n_select == 0;
+    uint64_t down = 0;
+    for (size_t k = 0; k < (has_all ? view->core->shape.services : receiver->n_services); k++) {
+        struct object about = OBJECT_NONE;
+        const struct silence *silence;
+        about.service = (int32_t)(has_all ? k : receiver->services[k]);
+        bool is_down = cut_off_hears_only_beacons(view->feed)
+                           ? has_failing_vip(view, core_service(view->core, about.service))
+                           : view_service_state(view, about.service) == STATE_CRITICAL;
+        if (is_down && notifications_planned(notifications, view->core, &about, view->now_wall_ms,
+                                             &silence) != QUIET_DOWNTIME)
+            down |= UINT64_C(1) << (k % 64);
+    }
     return down;
 }
 
 /* The services come first, because they decide whether the reader has to get up. */
-uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
+void cut_off_describe(const struct view *view, struct notice_item *item)
 {
     struct leaderless_counts counts = leaderless_count(view);
     struct diagnosis diagnosis;
     char names[LINE_SIZE];
     item->text[0] = '\0';
-    if (cut_off_hears_only_beacons(view->feed))
-        return describe_beacons(view, item);
+    if (cut_off_hears_only_beacons(view->feed)) {
+        describe_beacons(view, item);
+        return;
+    }
     if (counts.down > 0)
         add_text(item, "%s %s down; ", name_services(view, STATE_CRITICAL, names),
                  counts.down == 1 ? "is" : "are");
@@ -117,7 +137,6 @@ uint32_t cut_off_describe(const struct view *view, struct notice_item *item)
              counts.down > 0 ? "is" : "would be", view->loss.is_repaired ? "" : "restarted or ",
              diagnosis.evidence);
     text_copy_words(item->advice, sizeof(item->advice), diagnosis.next);
-    return counts.down;
 }
 
 /* Returns false if there is no such file name. */

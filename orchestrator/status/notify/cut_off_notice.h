@@ -14,8 +14,12 @@ bool cut_off_is_due(const struct feed *feed, int64_t lost_ms, int64_t now_ms, in
  * they change the text of the notification, but never suppress it. */
 bool cut_off_hears_only_beacons(const struct feed *feed);
 
-/* Writes text and advice, and returns the number of services that are down. */
-uint32_t cut_off_describe(const struct view *view, struct notice_item *item);
+/* Writes text and advice. */
+void cut_off_describe(const struct view *view, struct notice_item *item);
+
+/* Returns a bit for each service of this receiver that is down outside of a downtime. Beyond 64,
+ * services share bits. */
+uint64_t cut_off_find_down(const struct view *view, const Ephor__Receiver *receiver);
 
 /* A pager gets another incident each time that more services are down, up to this number. */
 enum { CUT_OFF_INCIDENTS_MAX = 64 };

@@ -393,11 +393,12 @@ static void find_due(struct notifier *n)
 
 /* ---------------------------------------------------------------- cut off */
 
-static bool needs_cut_off(const struct courier *courier, bool is_over, uint32_t down)
+static bool needs_cut_off(const struct courier *courier, bool is_over, uint64_t down)
 {
     if (is_over || courier->cut_off_incidents == 0)
         return (courier->cut_off_incidents > 0) == is_over;
-    return down > courier->known_down && now_mono_ms() - courier->cut_off_sent_ms >= WORSE_MS;
+    return (down & ~courier->known_down) != 0 &&
+           now_mono_ms() - courier->cut_off_sent_ms >= WORSE_MS;
 }
 
 /* view: NULL if it is over. */
@@ -409,7 +410,8 @@ static void report_cut_off(struct notifier *n, const struct view *view)
         .since_wall_ms = notice.wall_ms,
         .text = "has a leader again, which will report any service that stays down"};
     text_copy(item->object, sizeof(item->object), n->feed->controller_name);
-    uint32_t down = view == NULL ? 0 : cut_off_describe(view, item);
+    if (view != NULL)
+        cut_off_describe(view, item);
     item->state = view == NULL ? STATE_OK : STATE_CRITICAL;
     item->before = STATE_CRITICAL;
     item->since_wall_ms -= view == NULL ? 0 : view->loss.for_ms;
@@ -417,20 +419,23 @@ static void report_cut_off(struct notifier *n, const struct view *view)
     for (uint32_t i = 0; i < n->courier_count; i++) {
         struct courier *courier = &n->couriers[i];
         const Ephor__Receiver *receiver = courier_receiver(n, courier);
+        uint64_t down = view == NULL || receiver == NULL ? 0 : cut_off_find_down(view, receiver);
+        courier->known_down &= down; /* A service that has recovered is news when it fails again. */
         if (receiver == NULL || !is_free(courier) || !needs_cut_off(courier, view == NULL, down) ||
             !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
             continue;
         uint64_t key = notice_hash(n, n->feed->controller_name, n->feed->machine.index);
         uint32_t open = courier->cut_off_incidents;
+        if (courier->failures == 0) /* A repetition keeps its key. */
+            courier->cut_off_sent_ms = now_mono_ms();
         bool opens = open == 0 || (notify_deduplicates(receiver) && open < CUT_OFF_INCIDENTS_MAX);
         courier->sent_incidents = view == NULL ? open - 1 : open + opens;
         notice.is_of_former = view == NULL && open > 1;
         notice_sign(&notice,
                     notice_hash(n, n->feed->controller_name,
                                 view == NULL ? open - 1 : courier->sent_incidents - 1),
-                    notice_hash_more(key, &down, sizeof(down)));
+                    notice_hash_more(key, &courier->cut_off_sent_ms, sizeof(int64_t)));
         courier->sent_down = down;
-        courier->cut_off_sent_ms = now_mono_ms();
         courier->tells_cut_off = start(n, courier, receiver, &notice);
     }
 }

@@ -32,8 +32,8 @@ struct courier { /* what is under way to one receiver */
     uint32_t cut_off_incidents;       /* that are open, because this controller is cut off */
     bool tells_cut_off;               /* COURIER_SENDS: that, or its end */
     uint32_t sent_incidents;          /* ... and so many are open once it has arrived */
-    uint32_t known_down, sent_down; /* services that it knows to be down meanwhile; is being sent */
-    int64_t cut_off_sent_ms;        /* monotonic */
+    uint64_t known_down, sent_down;   /* of cut_off_find_down: what it knows, and is being sent */
+    int64_t cut_off_sent_ms;          /* monotonic */
 };
 
 struct attempt {               /* by an operator */

@@ -255,6 +255,8 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
     const char *check = told->name[0] == '\0' ? NULL : strrchr(problem->object, '/');
     int64_t began_ms = told->since_wall_ms != 0 ? told->since_wall_ms : told->first_wall_ms;
     char age[32];
+    if (problem->course.since_wall_ms > told->first_wall_ms && told->since_wall_ms != 0)
+        began_ms = problem->course.since_wall_ms; /* It has ended and begun again since. */
     if (problem->state != STATE_OK && problem->course.better_wall_ms != 0)
         item->since_wall_ms = problem->course.better_wall_ms;
     item->state = STATE_OK;

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 
 enum {
-    POLL_MS = 1000, /* A result that confirms a problem adds nothing to the log. */
-    SEEN_MAX = 256, /* Gathering an incident twice would only cost time. */
+    POLL_MS = 1000,      /* A result that confirms a problem adds nothing to the log. */
+    IN_FLIGHT_MS = 3000, /* A message is recorded a little after it has arrived. */
+    SEEN_MAX = 256,      /* Gathering an incident twice would only cost time. */
 };
 
 static void add(struct look *look, uint32_t i)
@@ -187,7 +188,9 @@ static bool is_newly_acknowledged(const struct look *look, uint32_t i)
         notify_is_mute(problem))
         return false;
     const struct notified_problem *told = look_known(look, i);
-    return told != NULL && !told->is_acknowledged;
+    /* An older acknowledgement was not meant for what the last message has reported. */
+    return told != NULL && !told->is_acknowledged &&
+           problem->quiet_wall_ms + IN_FLIGHT_MS >= told->last_wall_ms;
 }
 
 /* A pager stops escalating a whole incident, so it waits until all of that is handled. */
@@ -330,10 +333,19 @@ bool notify_next(const Ephor__Receiver *receiver, const struct notified_receiver
     due->incident = due->count = due->ended = 0;
     due->next_wall_ms = NEVER;
     due->has_improved = due->reassigns = due->is_of_former = false;
-    if (!find_news(&look) && !find_former_incident(&look) && !find_ends(&look) &&
+    /* Alertmanager would resolve the alerts that are not renewed outside of its hours. */
+    bool only_renews =
+        receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER && !notify_is_open(receiver, now);
+    if (only_renews)
+        wait_until(&look, notify_allowed_ms(receiver, NULL, now));
+    if (only_renews && record == NULL)
+        return false;
+    if ((only_renews || !find_news(&look)) && !find_former_incident(&look) && !find_ends(&look) &&
         !find_improvements(&look) && !find_acknowledgement(&look) && !find_reminder(&look))
         return false;
-    int64_t allowed_ms = notify_allowed_ms(receiver, due->is_of_former ? NULL : record, now);
+    int64_t allowed_ms = only_renews
+                             ? past(record->last_wall_ms, now.wall_ms) + receiver->group_wait_ms
+                             : notify_allowed_ms(receiver, due->is_of_former ? NULL : record, now);
     if (allowed_ms > now.wall_ms) {
         due->next_wall_ms = allowed_ms;
         return false;

@@ -4,6 +4,7 @@
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/notify/notify_audience.h"
@@ -48,6 +49,14 @@ int32_t notify_check_of(const struct core *core, const struct object *o)
     return found;
 }
 
+/* A pool that still serves explains only the failures that began when it shrank. */
+static bool is_explained_by(const struct view *view, int32_t other, int64_t since_wall_ms)
+{
+    int64_t failed_ms = onset_of_service(view->core, core_service(view->core, other));
+    return service_down_ms(view->core, other) != NEVER_MS ||
+           since_wall_ms < view_wall_ms(view, failed_ms) + INTERMITTENT_MS;
+}
+
 /* The service that is down and on which this one hangs, or NONE. When that is well again, answers
  * of before say nothing: it goes on to be the cause until this one was found to be bad since. */
 static int32_t cause_of(const struct view *view, int32_t service, int32_t check,
@@ -61,7 +70,9 @@ static int32_t cause_of(const struct view *view, int32_t service, int32_t check,
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
         if (ties[t].kind == DEPENDENCY_INHIBITED_BY &&
             !shared_cause_is_unrelated(view->core, service, ties[t], check) &&
-            (view_service_fails(view->core, ties[t].other) || !is_over))
+            (view_service_fails(view->core, ties[t].other)
+                 ? is_explained_by(view, ties[t].other, since_wall_ms)
+                 : !is_over))
             return ties[t].other;
     }
     return NONE;
@@ -87,6 +98,7 @@ static void find_reasons(const struct view *view, const struct finding *f,
         if (news->state == check_vote(named) && !problem->is_unconnected)
             problem->items = news->items.tally;
     }
+    problem->is_stale = is_seen && f->check != NONE && strcmp(newest.reason, "stale") == 0;
     problem->rests = is_seen && view_rests(view, &newest);
     /* No other service can make a certificate expire. */
     bool is_of_certificate =
@@ -141,6 +153,8 @@ static void read_finding(const struct view *view, const struct finding *f, uint3
                                        .is_notified_once = f->is_notified_once,
                                        .inhibited_by = NONE,
                                        .source = source};
+    if (f->silence != NULL)
+        problem->quiet_wall_ms = f->silence->since_wall_ms;
     finding_key(view, f, problem->object);
     notify_find_audience(view, f, problem);
     if (object_exists(&f->about))
@@ -366,6 +380,7 @@ static void add_certificate(struct notify_problems *problems, const struct view 
     Ephor__ProblemCourse last = course_recall(view, from->object), course = problem->course;
     course_continue(&course, &last, view);
     problem->course.quiet = problem->quiet = silence_quiet(silence);
+    problem->quiet_wall_ms = silence == NULL ? 0 : silence->since_wall_ms;
     problem->is_worse_than_known = problem->quiet == QUIET_ACKNOWLEDGED &&
                                    from->state == STATE_CRITICAL &&
                                    view_wall_ms(view, course.raised_ms) > silence->since_wall_ms;

@@ -54,6 +54,8 @@ struct notify_problem {
     bool is_unconfirmed;                /* No check has confirmed it since its downtime ended. */
     int32_t service, node;              /* what it is about; NONE */
     enum quiet quiet;                   /* why nobody is told */
+    int64_t quiet_wall_ms;              /* when an operator asked for that, or 0 */
+    bool is_stale;                      /* Its state only says that a passive result is overdue. */
     bool is_worse_than_known;           /* QUIET_ACKNOWLEDGED: it began or became critical since */
     const struct notify_problem *cause; /* NULL: it has none */
     enum dependence dependence;

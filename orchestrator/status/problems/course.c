@@ -27,11 +27,32 @@ static bool is_intermittent(const struct view *view, const struct finding *f)
            (f->kind == FINDING_NODE && problem_find_lossy_check(view->core, f->about.node) != NONE);
 }
 
+/* A pool counts as failed below active_min, but its clients are served until the last member fails.
+ */
+int64_t service_down_ms(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (!view_service_fails(core, service))
+        return NEVER_MS;
+    int64_t down_ms = onset_of_service(core, s);
+    bool has_addresses = view_lost_vip(core, service) == NONE;
+    for (int32_t i = s->member_first; s->is_spread && i < s->member_first + s->member_count; i++) {
+        int64_t member_ms = onset_of_member(core, core_member(core, i));
+        if (has_addresses && health_serves(health_of_member(core, i)))
+            return NEVER_MS;
+        if (view_member_fails(core, i) && member_ms > down_ms)
+            down_ms = member_ms;
+    }
+    return down_ms;
+}
+
 /* Returns the core time since which clients are not served, or NEVER_MS. */
 static int64_t find_down_ms(const struct view *view, const struct finding *f)
 {
+    if (finding_is_service_outage(f))
+        return service_down_ms(view->core, f->about.service);
     if (f->kind != FINDING_NODE || !view_is_down(view->core, f->about.node))
-        return f->down_ms;
+        return NEVER_MS;
     return core_node(view->core, f->about.node)->outage.down_ms;
 }
 
@@ -51,7 +72,7 @@ enum problem_impact finding_impact(const struct view *view, const struct finding
         return IMPACT_PARTLY;
     if (down_ms != NEVER_MS)
         return IMPACT_DOWN;
-    return serving == SERVING_PARTLY ? IMPACT_PARTLY : IMPACT_ATTENTION;
+    return serving == SERVING_YES ? IMPACT_ATTENTION : IMPACT_PARTLY;
 }
 
 const char *problem_impact_name(enum problem_impact impact)
@@ -67,7 +88,7 @@ int64_t finding_grave_ms(const struct view *view, const struct finding *f)
     if (f->kind == FINDING_NOTE)
         return 0;
     if (find_down_ms(view, f) != NEVER_MS && f->kind == FINDING_SERVICE)
-        return f->down_ms;
+        return find_down_ms(view, f);
     if (finding_flaps(view, f)) {
         const struct member *active =
             core_member(core, core_service(core, f->about.service)->active);

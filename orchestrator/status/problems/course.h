@@ -10,6 +10,9 @@
 /* What fails now and then is partly down, until one failure has lasted so long. */
 enum { INTERMITTENT_MS = 30000 };
 
+/* Returns the core time since which it serves no client, or NEVER_MS. */
+int64_t service_down_ms(const struct core *core, int32_t service);
+
 bool finding_flaps(const struct view *view, const struct finding *f);
 enum problem_impact finding_impact(const struct view *view, const struct finding *f);
 const char *problem_impact_name(enum problem_impact impact);

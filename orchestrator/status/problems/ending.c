@@ -35,7 +35,9 @@ static enum state remaining_state(const struct view *view, const struct object *
         state = STATE_OK;
     bool is_unsteady = about->service != NONE && about->node == NONE &&
                        pool_is_unsteady(view->core, core_service(view->core, about->service));
-    return state == STATE_OK && is_unsteady ? STATE_WARNING : state;
+    bool flaps = about->member != NONE && about->check == NONE &&
+                 view_first_flap_ms(view->core, about->member) != 0;
+    return state == STATE_OK && (is_unsteady || flaps) ? STATE_WARNING : state;
 }
 
 /* Its service has moved, and is stopped there or has left that site. */
