@@ -206,6 +206,19 @@ TEST(a_standby_that_flaps_is_one_problem)
     ck_assert_int_le(pager.recoveries, 3); /* until it counts as flapping */
 }
 
+TEST(a_problem_that_outlasts_a_downtime_is_reported_again, .rows = 2)
+{
+    set_web(STATE_CRITICAL, NOTIFIED_S);
+    if (_i == 1)
+        ck_assert(ask_silence(EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT, "web", 30000));
+    pass_seconds(AFTER_S);
+    ck_assert(ask_silence(EPHOR__SILENCE_KIND__DOWNTIME, "web", 60000));
+    int attempts = pager.attempts;
+    set_web(STATE_CRITICAL, LONG_S);
+    ck_assert_int_eq(pager.attempts, attempts + 1);
+    ck_assert_int_eq(pager.pages, 1 + _i); /* An acknowledged incident would wake no one. */
+}
+
 TEST(a_steady_problem_writes_nothing)
 {
     set_disk(STATE_WARNING, 1);

@@ -11,13 +11,15 @@ enum { CAUSE_LAG_MS = 30000, CONSEQUENCE_LAG_MS = 120000 };
 static bool is_part_of(const Ephor__Receiver *r, const struct notify_problem *news,
                        const struct notified_problem *told)
 {
-    int64_t since_ms = notify_state_since_ms(news);
+    int64_t since_ms = max_of(notify_state_since_ms(news), notify_resumed_ms(news));
     int64_t sent_ms = told->critical_wall_ms != 0 ? told->critical_wall_ms : told->first_wall_ms;
     if (told->since_wall_ms != 0) /* A message that was late does not prolong its event. */
         sent_ms =
             min_of(sent_ms, told->since_wall_ms + r->after_ms + r->group_wait_ms + CAUSE_LAG_MS);
     if (told->is_acknowledged || state_is_worse(news->state, told->state))
         return false;
+    if (news->cause == NULL && notify_resumed_ms(news) > told->first_wall_ms)
+        return false; /* No one has been woken for it. */
     if (news->cause == NULL)
         return since_ms <= max_of(sent_ms, told->since_wall_ms + CAUSE_LAG_MS);
     return news->state != STATE_CRITICAL || since_ms <= sent_ms + CONSEQUENCE_LAG_MS;

@@ -53,6 +53,12 @@ static inline int64_t news_ms_for(const Ephor__Receiver *receiver,
     return is_bad_enough(receiver, STATE_WARNING) ? problem->news_ms : problem->major_news_ms;
 }
 
+/* Returns when its acknowledgement, downtime or maintenance last ended, or 0. */
+static inline int64_t notify_resumed_ms(const struct notify_problem *problem)
+{
+    return max_of(problem->course.unacked_wall_ms, problem->course.unplanned_wall_ms);
+}
+
 /* Returns the record of a problem, also if its message was missed, or NULL. */
 static inline const struct notified_problem *look_record(const struct look *look, uint32_t i)
 {

@@ -51,13 +51,26 @@ static bool find_news(struct look *look)
     return false;
 }
 
+/* An outage is over, and what remains was handled before it began. A pager would go on escalating.
+ */
+static bool leaves_handled_warning(const struct look *look, const struct notified_problem *told,
+                                   const struct notify_problem *problem)
+{
+    return look->due->has_records && problem->state == STATE_WARNING &&
+           told->state == STATE_CRITICAL && !told->is_acknowledged &&
+           notify_is_handled(look->receiver, problem) &&
+           problem->quiet_wall_ms < told->critical_wall_ms &&
+           (told->first_wall_ms == told->critical_wall_ms || notify_deduplicates(look->receiver));
+}
+
 /* Rule 9: returns from when on it is over for this receiver; NEVER also if it has no record. */
 static int64_t end_of(const struct look *look, uint32_t i)
 {
     const struct notify_problem *problem = &look->problems[i];
+    bool is_minor = !is_bad_enough(look->receiver, problem->state);
     const struct notified_problem *told =
-        is_bad_enough(look->receiver, problem->state) ? NULL : look_record(look, i);
-    if (told == NULL)
+        is_minor || problem->quiet != QUIET_NOT ? look_record(look, i) : NULL;
+    if (told == NULL || (!is_minor && !leaves_handled_warning(look, told, problem)))
         return NEVER;
     if (problem->state == STATE_OK)
         return past(problem->course.ended_wall_ms, look->now_ms);

@@ -19,39 +19,33 @@ static bool *find_passive_checks(const struct view *view)
     const ProtobufCBinaryData policy = machine_policy_bytes(&view->feed->machine);
     struct part_walk checks = part_walk(&policy, POLICY_CHECKS);
     struct policy_part check;
-    bool *is_passive = calloc(view->core->shape.checks + 1, sizeof(bool));
+    bool *flags = calloc(view->core->shape.checks + 1, sizeof(bool));
     for (uint32_t i = 0;
-         is_passive != NULL && i < view->core->shape.checks && part_next(&checks, &check); i++)
-        is_passive[i] = check.kind == EPHOR__CHECK_KIND__PASSIVE;
-    return is_passive;
+         flags != NULL && i < view->core->shape.checks && part_next(&checks, &check); i++)
+        flags[i] = check.kind == EPHOR__CHECK_KIND__PASSIVE;
+    return flags;
 }
 
-/* Ephor cannot repeat a passive check, so waiting would only delay the message. */
-static void exempt_passive(struct notify_problems *problems, const struct view *view)
+/* Ephor cannot repeat a passive check, so waiting would only delay the message. The flags are found
+ * when they are first needed. */
+static bool is_passive(const struct view *view, int32_t check, bool **flags)
 {
-    bool *is_passive = NULL;
-    for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++) {
-        int32_t check = p->course.unplanned_wall_ms == view->now_wall_ms
-                            ? notify_check_to_repeat(view, p)
-                            : NONE;
-        if (check != NONE && is_passive == NULL)
-            is_passive = find_passive_checks(view);
-        if (check != NONE && is_passive != NULL && is_passive[check])
-            p->course.unplanned_wall_ms = 0;
-    }
-    free(is_passive);
+    if (*flags == NULL)
+        *flags = find_passive_checks(view);
+    return *flags != NULL && (*flags)[check];
 }
 
 /* A check that only other
  * controllers run gets a fixed time. */
-static bool awaits_result(const struct view *view, const struct notify_problem *problem)
+static bool awaits_result(const struct view *view, const struct notify_problem *problem,
+                          bool **passive_flags)
 {
     enum { ELSEWHERE_MS = 10000, AWAITED_MS = 120000 };
     int64_t age_ms = view->now_wall_ms - problem->course.unplanned_wall_ms;
     int32_t check =
         age_ms < 0 || age_ms >= AWAITED_MS ? NONE : notify_check_to_repeat(view, problem);
     struct observed result;
-    if (check == NONE)
+    if (check == NONE || is_passive(view, check, passive_flags))
         return false;
     if (!view_result(view, check, &result))
         return age_ms < ELSEWHERE_MS;
@@ -62,8 +56,10 @@ static bool awaits_result(const struct view *view, const struct notify_problem *
 
 void notify_mark_unconfirmed(struct notify_problems *problems, const struct view *view)
 {
-    exempt_passive(problems, view);
+    bool *passive_flags = NULL;
     for (struct notify_problem *p = problems->list; p < problems->list + problems->count; p++)
         for (const struct notify_problem *c = p; c != NULL && !p->is_unconfirmed; c = c->cause)
-            p->is_unconfirmed = p->course.unplanned_wall_ms != 0 && awaits_result(view, c);
+            p->is_unconfirmed =
+                p->course.unplanned_wall_ms != 0 && awaits_result(view, c, &passive_flags);
+    free(passive_flags);
 }

@@ -249,9 +249,12 @@ enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_pr
                              min_of(receiver->after_ms, ALONE_MS));
         return NEWS_NEW;
     }
-    if (past(problem->course.unacked_wall_ms, now_ms) > past(told->last_wall_ms, now_ms)) {
-        *due_ms = past(problem->course.unacked_wall_ms, now_ms);
-        return notify_deduplicates(receiver) ? NEWS_NEW : NEWS_REMINDER;
+    int64_t resumed_ms = past(notify_resumed_ms(problem), now_ms);
+    if (resumed_ms > past(told->last_wall_ms, now_ms)) {
+        bool was_acknowledged =
+            told->is_acknowledged || problem->course.unacked_wall_ms > told->last_wall_ms;
+        *due_ms = resumed_ms;
+        return was_acknowledged && notify_deduplicates(receiver) ? NEWS_NEW : NEWS_REMINDER;
     }
     if (receiver->repeat_ms == 0 ||
         ((problem->rests || problem->is_notified_once) &&
