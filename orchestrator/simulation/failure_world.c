@@ -331,14 +331,15 @@ static void shrink_to_pair(struct failure_world *w)
             controllers[seat - 1].votes = false;
 }
 
-/* Where only some controllers run a check, the one that takes over gets the same answers. */
+/* A controller without an opinion gets the same answers as the failed one: it takes over a check
+ * that only some run, or it has just been restarted. */
 static void hand_over_checks(struct core *core, uint32_t failed)
 {
     for (int32_t i = 0; i < core_check_count(core); i++) {
         struct check *check = core_check(core, i);
         struct opinion opinion = *core_opinion(core, check, failed);
-        bool is_for_some = check->vantage == VANTAGE_NUMBER || distribution_is_quiet(core, check);
-        if (!is_for_some || !opinion.is_known)
+        if (!opinion.is_known ||
+            (check->vantage == VANTAGE_NAMES && !distribution_is_quiet(core, check)))
             continue;
         for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
             if (core->controllers[seat - 1].looks && !core_opinion(core, check, seat)->is_known)

@@ -390,4 +390,4 @@ class Judge:
                         service["active"] not in (None, machine.name) and not holders & {None, machine.name})
             if not is_right:
                 self.violate("PREDICTED", f"{service['name']} was to be active on {service['active']}, "
-                                          f"but its addresses are on {holders}")
+                                          f"but its addresses are on {holders}; the forecast was {service}")
