@@ -335,6 +335,10 @@ static int64_t follow_job(struct core_cluster *c, struct job *job)
     if (!is_local(job->order.kind) && !core_checker_has_logged_in(c, job->order.node))
         return core_cluster_earlier(job->is_begun ? due_ms : GEN_NEVER, wait_for_node(c, job));
     job->silent_ms = GEN_NEVER;
+    /* The node has forgotten an answer that no controller fetched before its boot. */
+    if (job->is_begun && job->is_over && job->result != RESULT_UNKNOWN &&
+        !is_local(job->order.kind) && job->boots != c->w->boots[job->order.node])
+        job->is_begun = job->is_over = false;
     if (!job->is_begun && !job->is_over && job->due_ms <= now_ms)
         (is_local(job->order.kind) ? begin_local : begin_on_node)(c, job);
     if (!job->is_over)

@@ -25,7 +25,7 @@ static struct {
         int64_t due_ms;
     } checks[CHECKS];
     struct {
-        bool is_told, is_reached;
+        bool is_told, is_reached, is_due_reached;
         uint32_t boots;
         int64_t due_ms;
     } nodes[GEN_NODES];
@@ -178,6 +178,9 @@ static int64_t follow_node(struct core_cluster *c, int32_t n)
     if (checker.nodes[n].is_told && checker.nodes[n].is_reached == is_reached &&
         (!is_reached || checker.nodes[n].boots == c->w->boots[n]))
         return *due_ms = GEN_NEVER;
+    if (checker.nodes[n].is_due_reached != is_reached)
+        *due_ms = GEN_NEVER;
+    checker.nodes[n].is_due_reached = is_reached;
     *due_ms = core_cluster_earlier(*due_ms, c->w->now_ms + (is_reached ? LOGIN_MS : LOST_MS));
     if (*due_ms > c->w->now_ms)
         return *due_ms;

@@ -22,6 +22,11 @@ static bool is_misplaced(const struct gen_judge *j, int32_t s, int32_t place)
     const struct gen_service *service = &in->services[s];
     if (service->together != GEN_NONE && gen_place(j->w, service->together) != place)
         return true;
+    /* Two services that ran on one node before Ephor arrived cannot both stay there. */
+    FOR_EACH_BIT (other, gen_apart(j, s))
+        if (gen_place(j->w, other) == place && j->records[other].first_node == place &&
+            j->records[s].first_node == place)
+            return true;
     FOR_EACH_BIT (n, gen_is(service, TRAIT_FAILBACK) ? service->members : 0)
         if (gen_priority(in, s, n) > gen_priority(in, s, place))
             return true;
@@ -179,7 +184,8 @@ void gen_harm_review(struct gen_judge *j)
         struct gen_record *r = &j->records[s];
         int32_t place = gen_place(j->w, s);
         gen_note_until(j, &r->reason_ms, has_own_reason(j, s));
-        if (r->is_served && place != GEN_NONE && !gen_is(&j->w->in.services[s], TRAIT_SPREAD))
+        if (r->is_served && !r->is_start_failed && place != GEN_NONE &&
+            !gen_is(&j->w->in.services[s], TRAIT_SPREAD))
             note_arrival(j, s, place);
     }
 }
@@ -275,6 +281,14 @@ void gen_harm_check_fence(struct gen_judge *j, int32_t node)
         check_interruption(j, s, node, "by-fence");
 }
 
+static bool lacks_observed_base(const struct gen_judge *j, int32_t s)
+{
+    FOR_EACH_BIT (base, j->w->in.services[s].required)
+        if (gen_is(&j->w->in.services[base], TRAIT_OBSERVED) && !j->records[base].is_served)
+            return true;
+    return false;
+}
+
 /* One ordinary event in a healthy installation costs each service at most one outage. */
 void gen_harm_check_outage(struct gen_judge *j, int32_t s)
 {
@@ -283,7 +297,12 @@ void gen_harm_check_outage(struct gen_judge *j, int32_t s)
     const uint32_t restless =
         GEN_BIT(TRAIT_FAILBACK) | GEN_BIT(TRAIT_SPREAD) | GEN_BIT(TRAIT_SELF_STARTING);
     FOR_EACH_BIT (other, j->records[s].component)
-        if ((j->w->in.services[other].traits & restless) != 0)
+        if ((j->w->in.services[other].traits & restless) != 0 || lacks_observed_base(j, other))
+            return;
+    /* Its address has only bridged the time until the loss of what it requires was noticed. */
+    FOR_EACH_BIT (base, gen_is_exclusive(&j->w->in.services[s]) ? 0 : j->records[s].required)
+        if (j->records[s].outages == 1 && j->records[base].outages == 1 &&
+            !j->records[base].is_served)
             return;
     if (++j->records[s].outages > 1 && j->disturbances == 1 && gen_is_judged(j, s) &&
         j->first_disturbance != ON_KINDS && gen_has(ordinary, j->first_disturbance))

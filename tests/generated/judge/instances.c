@@ -13,6 +13,8 @@ void gen_instances_review(struct gen_judge *j, int32_t s)
     gen_note_until(j, &r->active_ms, nodes != 0);
     FOR_EACH_BIT (n, j->w->in.services[s].members)
         gen_note_until(j, &r->instance_ms[n], gen_has(nodes, n));
+    if (j->w->now_ms == 0)
+        r->first_node = nodes == 0 ? GEN_NONE : __builtin_ctz(nodes);
     if (nodes != 0) {
         r->active_node = __builtin_ctz(nodes);
         r->is_end_known = false;
@@ -28,6 +30,7 @@ void gen_instances_note_end(struct gen_judge *j, const struct gen_command *c)
         r->failed_stops |= GEN_BIT(c->node);
     if (is_end && c->status == 0 && gen_is_reached(j, c->node))
         r->claims &= ~GEN_BIT(c->node);
+    r->is_start_failed = gen_activates(j->w, c) && c->status != 0;
     r->is_end_known |= c->node == r->active_node;
 }
 
@@ -157,7 +160,8 @@ static void check_dependants(struct gen_judge *j, const struct gen_command *c,
             const struct gen_instance *instance = &j->w->instances[dependant][n];
             const char *state = describe_dependant(j, dependant, n);
             char details[GEN_KIND_SIZE];
-            if (gen_excuse(j, EXCEPTION_SELF_STARTED, instance->is_self_started) ||
+            if (gen_is_omitted(j->w, n) ||
+                gen_excuse(j, EXCEPTION_SELF_STARTED, instance->is_self_started) ||
                 gen_excuse(j, EXCEPTION_CLOSED_PORTS, instance->is_expired) ||
                 gen_excuse(j, EXCEPTION_LOST_CLONE,
                            !gen_is_exclusive(&j->w->in.services[dependant]) &&

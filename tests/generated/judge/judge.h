@@ -94,8 +94,10 @@ struct gen_record { /* of one service */
     /* instances.c */
     int64_t active_ms; /* It was last active then, on active_node. */
     int32_t active_node;
+    int32_t first_node;             /* It was active there before Ephor arrived; or GEN_NONE. */
     int64_t instance_ms[GEN_NODES]; /* It was last active there then. */
     bool is_end_known;              /* Ephor has ended that instance itself. */
+    bool is_start_failed;           /* Its latest command was a start, and has failed. */
     uint32_t failed_stops;          /* bits of nodes */
     struct gen_times named, orders[GEN_NODES];
     /* harm.c */
@@ -108,6 +110,8 @@ struct gen_record { /* of one service */
     int32_t attempts, retries;        /* The second omits the first start. */
     bool was_served;
     bool is_data_in_doubt;
+    bool was_unseen; /* The node of its latest instance has been out of reach for long. */
+    int64_t seen_ms; /* That node was reached until then. */
     int64_t added_ms, wrong_ms; /* Since wrong_ms, Ephor could have put it right. */
     enum gen_breach wrong;
     /* addresses.c */

@@ -5,7 +5,7 @@
  * group needs, and for a safe way to end the old instances. If in doubt, it demands nothing. */
 #include "tests/generated/judge/judge.h"
 
-enum { BOUND_MS = 120000, PROBED_MS = 30000, ATTEMPTS_AT_THE_START = 1 };
+enum { BOUND_MS = 120000, PROBED_MS = 30000, UNSEEN_MS = 30000, ATTEMPTS_AT_THE_START = 1 };
 
 static const uint64_t stop_faults = GEN_EVENT_BIT(ON_STOP_FAILS) | GEN_EVENT_BIT(ON_STOP_HANGS);
 
@@ -44,6 +44,12 @@ void gen_outages_note_claims(struct gen_judge *j, int32_t s)
                  gen_is_recent(j, r->added_ms, PROBED_MS))
             r->unprobed |= bit;
     }
+    if (r->active_node != GEN_NONE) {
+        bool is_seen = gen_is_reached(j, r->active_node);
+        r->was_unseen |= r->seen_ms != GEN_NEVER && !gen_is_recent(j, r->seen_ms, UNSEEN_MS);
+        r->was_unseen &= !is_seen || !gen_is_served(w, &w->now, s);
+        gen_note_until(j, &r->seen_ms, is_seen);
+    }
     if (gen_is_served(w, &w->now, s) && w->now.quorum != 0 && !gen_has(w->now.cluster, ON_STALL))
         r->is_data_in_doubt &= !gen_is_reached(j, gen_place(w, s));
     else
@@ -57,8 +63,10 @@ static bool can_fence(const struct gen_judge *j, int32_t node)
     const struct gen_installation *in = &j->w->in;
     bool hosts_needed_vote = gen_uses(in, FEATURE_HOSTED) && gen_has(j->actors, node) &&
                              2 * (__builtin_popcount(j->actors) - 1) <= in->controllers;
+    /* A node that boots during such a try looks as if the device had worked. */
+    int32_t fences = j->fences + __builtin_popcount(j->w->failed_fences);
     return gen_has_fence(in, node) && !gen_has(j->w->now.machines[node], ON_FENCE_FAILS) &&
-           j->fences < GEN_FENCES_MAX && !hosts_needed_vote;
+           fences < GEN_FENCES_MAX && !hosts_needed_vote;
 }
 
 static bool needs_confirmation(const struct gen_service *service)
@@ -96,6 +104,10 @@ static bool can_end_on(const struct gen_judge *j, int32_t s, int32_t node, bool 
     bool is_stuck = has_stop_fault(j, s, node) && gen_is_exclusive(service);
     if (gen_is_reached(j, node))
         return !is_stuck || (may_fence && can_fence(j, node));
+    /* Only its monitor could show a failure, and nothing else on that node has one. */
+    if (gen_is(service, TRAIT_MONITOR_ONLY) && !gen_is(service, TRAIT_ADDRESS) &&
+        j->w->now.machines[node] == GEN_EVENT_BIT(ON_SSH))
+        return false;
     return gen_is_unreached(j, node) &&
            (!needs_confirmation(service) || can_fence(j, node) || ends_by_lease(j, s, node));
 }
@@ -121,14 +133,17 @@ static bool has_the_data(const struct gen_judge *j, int32_t s, int32_t node)
 {
     const struct gen_world *w = j->w;
     const struct gen_service *service = &w->in.services[s];
-    int32_t standbys = 0, missing = 0;
+    int32_t standbys = 0, missing = 0, old = j->records[s].active_node;
     FOR_EACH_BIT (n, service->members & ~GEN_BIT(node)) {
         bool is_sound = gen_is_reached(j, n) && gen_runs(w, s, n) && w->now.instances[s][n] == 0;
         standbys += is_sound;
-        missing += !is_sound && n != j->records[s].active_node;
+        missing += !is_sound && n != old;
     }
     bool is_adopted = j->records[s].attempts > 0 || gen_apart(j, s) == 0;
-    return is_adopted && !j->records[s].is_data_in_doubt && missing == 0 &&
+    /* DATA-FIRST forbids a promotion if the old primary has served unseen, which looks the same. */
+    bool is_unread = !gen_is(service, TRAIT_SYNCHRONOUS) && j->records[s].was_unseen &&
+                     !(gen_runs(w, s, old) && gen_is_reached(j, old));
+    return is_adopted && !j->records[s].is_data_in_doubt && !is_unread && missing == 0 &&
            (standbys > 0 || !gen_is(service, TRAIT_SYNCHRONOUS)) &&
            gen_data_missing(w, s, node) <=
                (gen_is(service, TRAIT_LAG) && !gen_is(service, TRAIT_SYNCHRONOUS) ? GEN_MAX_LAG
@@ -161,13 +176,22 @@ static bool has_place(const struct gen_judge *j, uint32_t group)
     for (int32_t n = 0; n < j->w->in.nodes; n++) {
         bool fits = gen_is_reached(j, n) && gen_has(j->w->now.open, n) &&
                     !gen_has(j->w->now.machines[n], ON_DRAIN) && !gen_has(j->status.drained, n) &&
-                    !(gen_is_discovered(&j->w->in, n) && gen_has(j->w->now.cluster, ON_OMITTED));
+                    !gen_is_omitted(j->w, n);
         FOR_EACH_BIT (s, group)
             fits = fits && can_serve_on(j, s, n);
         if (fits)
             return true;
     }
     return false;
+}
+
+/* BUDGET forbids what a written budget does not allow. An instance that Ephor has found running, or
+ * that of a clone, has had no first attempt. */
+static bool may_have_spent_budget(const struct gen_judge *j, int32_t s)
+{
+    const struct gen_record *r = &j->records[s];
+    return gen_is(&j->w->in.services[s], TRAIT_BUDGETS) &&
+           (r->attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX || r->retries >= GEN_MOVES_MAX);
 }
 
 static bool is_possible(const struct gen_judge *j, int32_t service)
@@ -183,8 +207,7 @@ static bool is_possible(const struct gen_judge *j, int32_t service)
             r->required |
             (gen_is(&j->w->in.services[s], TRAIT_NEEDY) ? j->w->in.services[s].required : 0);
         dependants |= r->dependants;
-        if (!can_end(j, s, true) || (gen_is(&j->w->in.services[s], TRAIT_BUDGETS) &&
-                                     r->attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX))
+        if (!can_end(j, s, true) || may_have_spent_budget(j, s))
             return false;
     }
     FOR_EACH_BIT (s, required & ~group)
@@ -208,7 +231,8 @@ static enum gen_breach find_wrong(const struct gen_judge *j, int32_t s)
         return BREACH_STAYS_DOWN;
     int32_t instances = 0;
     FOR_EACH_BIT (n, gen_is_exclusive(service) ? gen_active_nodes(w, s) : 0)
-        instances += gen_is_reached(j, n) && !w->instances[s][n].is_expired;
+        instances +=
+            gen_is_reached(j, n) && !w->instances[s][n].is_expired && !gen_is_omitted(w, n);
     if (instances > 1)
         return BREACH_STAYS_TWICE;
     bool is_split = gen_has(j->records[s].group, head) && place != GEN_NONE &&

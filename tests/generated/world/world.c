@@ -222,6 +222,7 @@ bool gen_world_begin_fence(struct gen_world *w, int32_t controller, int32_t node
     bool works = !gen_has(w->now.machines[node], ON_FENCE_FAILS) &&
                  !gen_has(w->now.machines[gen_machine_of(&w->in, controller)], ON_CABLE);
     gen_tell(w, "n%d is fenced%s", node + 1, works ? "" : ", which fails");
+    w->failed_fences |= works ? 0 : GEN_BIT(node);
     if (works)
         w->observer.on_fence(w->observer.data, node);
     return works;

@@ -106,6 +106,7 @@ struct gen_world {
     int32_t fault_count;
     struct gen_conditions now, lasting; /* The second one omits the brief faults. */
     uint32_t boots[GEN_NODES];
+    uint32_t failed_fences; /* The device of these nodes has been tried in vain. */
     struct gen_instance instances[GEN_SERVICES][GEN_NODES];
     /* The addresses of all services come first, and then the markers of their roles. */
     int32_t address_count, first_address[GEN_SERVICES], role_address[GEN_SERVICES];
@@ -124,6 +125,12 @@ static inline bool gen_has(uint64_t bits, int32_t number)
 static inline bool gen_runs(const struct gen_world *w, int32_t service, int32_t node)
 {
     return w->instances[service][node].definitions != 0;
+}
+
+/* Such a node leaves the policy once it fails, and is then out of Ephor's hands. */
+static inline bool gen_is_omitted(const struct gen_world *w, int32_t node)
+{
+    return gen_is_discovered(&w->in, node) && gen_has(w->now.cluster, ON_OMITTED);
 }
 
 /* ---- world.c */
