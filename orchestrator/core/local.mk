@@ -72,6 +72,7 @@ CORE_SOURCES = \
 	orchestrator/core/plan/reasons_group.c orchestrator/core/plan/reasons_start.c \
 	orchestrator/core/plan/look.c orchestrator/core/plan/look.h \
 	orchestrator/core/plan/restarts.c \
+	orchestrator/core/plan/supply.c \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
 	orchestrator/core/recovery/instances.c orchestrator/core/recovery/instances.h \

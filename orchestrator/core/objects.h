@@ -89,6 +89,7 @@ struct check {
         bool is_opaque : 1;      /* Its result need not come from its target. */
         bool is_connection : 1;  /* That request ends when the port has accepted it. */
         bool is_of_host : 1;     /* It passes whether or not a service runs. */
+        bool is_monitor : 1;     /* It asks the agent of its service. */
         bool covers_host : 1;    /* Its type is "host". No rule reads this. */
         bool runs_on_node : 1;   /* It has no result while its node is unreachable. */
         bool wants_primary : 1;  /* Only the primary among the members passes it. */
@@ -308,6 +309,9 @@ enum instance_state { /* Is a member active although Ephor has not made it so? S
 
 enum monitor { MONITOR_UNASKED, MONITOR_NONE, MONITOR_AGENT };
 
+/* Has a member shown signs of life between a boot and the first command of Ephor? */
+enum since_boot { SINCE_BOOT_SETTLED, SINCE_BOOT_SILENT, SINCE_BOOT_ANSWERED, SINCE_BOOT_COUNT };
+
 struct member_probe {
     uint64_t order;          /* of the open probe; 0: There is none. */
     int64_t due_ms;          /* its deadline, or when the next one begins; 0: None is planned. */
@@ -315,6 +319,7 @@ struct member_probe {
     struct budget stops;     /* of instances that it has started by itself */
     uint8_t instance;        /* enum instance_state */
     uint8_t monitor;         /* enum monitor */
+    uint8_t since_boot;      /* enum since_boot */
     bool has_address;        /* Its node has an address of the service that Ephor has not added. */
     bool is_new;             /* No decision has seen that instance or address yet. */
     bool has_booted;         /* It is the active member, and was not seen to run since a boot. */
@@ -326,9 +331,9 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     uint64_t former_index;  /* It was started under this policy, whose definition was another. */
     int64_t booted_ms;      /* Its node has booted then, and Ephor has not started it since. */
     int64_t halt_again_ms;  /* Its stop as a clone ended then, or is not repeated until then. */
+    int64_t failed_ms;      /* It has failed then where it should run, and not worked since. */
     int64_t restarted_ms;   /* The command of its newest restart has ended then. */
     bool is_restart_failed; /* That command has reported a failure. */
-    bool has_failed;        /* It has failed where it should run, and has not worked since. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
     bool was_launched;      /* Ephor has ordered its start since the boot. */

@@ -11,11 +11,12 @@ enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as th
 
 /* A budget that the file sets is a hard limit, and a default one only slows a repair. The policy
  * marks those that their values do not give away. */
-enum written_budget { WRITTEN_RESTARTS = 1, WRITTEN_MOVES = 2 };
+enum written_budget { WRITTEN_RESTARTS = 1, WRITTEN_MOVES = 2, WRITTEN_SITE_MOVES = 4 };
 enum {
     DEFAULT_RESTARTS = 3,
     DEFAULT_RESTART_WINDOW_MS = 600000,
     DEFAULT_MOVES = 6,
+    DEFAULT_SITE_MOVES = 2,
     DEFAULT_MOVES_WINDOW_MS = 3600000,
 };
 
@@ -81,6 +82,12 @@ static inline bool settings_limit_moves(const struct service_settings *s)
 {
     return (s->written_budgets & WRITTEN_MOVES) != 0 || s->moves_max != DEFAULT_MOVES ||
            s->moves_window_ms != DEFAULT_MOVES_WINDOW_MS;
+}
+
+static inline bool settings_limit_site_moves(const struct service_settings *s)
+{
+    return (s->written_budgets & WRITTEN_SITE_MOVES) != 0 ||
+           s->site_moves_max != DEFAULT_SITE_MOVES;
 }
 
 #endif

@@ -175,8 +175,11 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     if (state != s->verdict) {
         if (s->verdict == STATE_CRITICAL)
             s->back_ms = core->at_ms;
-        if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL)
+        if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL) {
             stale_dependents(core, service);
+            if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
+                stale_tied(core);
+        }
         bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
         onset_note_service(core, s, state);
         s->verdict = (uint8_t)state;

@@ -11,6 +11,7 @@
 #include "orchestrator/core/plan/plan.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/outcomes.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -143,6 +144,9 @@ static void apply_opinions(struct core *core, const struct fact *f, struct effec
         replace_opinion(core, check, opinion, change);
         if (!change->is_renumbered && change->state <= STATE_WARNING && change->attempts == 0)
             probation_note_pass(check);
+        if (check->scope == SCOPE_MEMBER && check->is_request && !check->is_of_host &&
+            (opinion->cause == CAUSE_WRONG || opinion->cause == CAUSE_HUNG))
+            probe_note_answer(core, check->target);
         verdict_on_opinion(core, (int32_t)change->check, effects);
         check_news_note_items(core, change);
         if (!survey_is_elsewhere(check, opinion) &&

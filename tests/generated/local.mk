@@ -22,9 +22,10 @@ libgenerated_core_a_SOURCES = \
 	tests/generated/cluster/core_actor.c tests/generated/cluster/core_checker.c \
 	tests/generated/cluster/core_cluster.c tests/generated/cluster/core_cluster.h
 
-GENERATED_CPPFLAGS = -DGEN_KNOWN_FAULTS='"$(abs_srcdir)/tests/generated/known_faults.txt"'
+GENERATED_CPPFLAGS = -DGEN_KNOWN_FAULTS='"$(abs_srcdir)/tests/generated/known_faults.txt"' \
+	-DGEN_FIXED_FAULTS='"$(abs_srcdir)/tests/generated/fixed_faults.txt"'
 GENERATED_LIBS = libgenerated.a libjudge.a libexceptions.a $(CONF_LIBS) libcore.a libbase.a $(XXHASH_LIBS)
-EXTRA_DIST += tests/generated/known_faults.txt
+EXTRA_DIST += tests/generated/known_faults.txt tests/generated/fixed_faults.txt
 
 check_PROGRAMS += generated_core
 FAST_TESTS += generated_core

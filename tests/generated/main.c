@@ -33,7 +33,7 @@ static const char usage[] =
     "       %s --seed SEED [--unshrunk] [--journal] [--trace]\n"
     "The first form counts wrong histories, and fails if one is not among the known faults.\n"
     "Without --seeds and --first, it also fails if the example of a known fault no longer shows "
-    "it.\n"
+    "it,\nor if one of a fixed fault is wrong again.\n"
     "  --known     another list of known faults, such as /dev/null\n"
     "  --list      print every wrong history, also the known ones\n"
     "The second form shrinks the plan of one seed, and prints its configuration and its story.\n"
@@ -283,21 +283,21 @@ static uint64_t read_number(const char *text, int64_t most)
     return (uint64_t)number;
 }
 
-static void read_known(struct options *options)
+static void read_faults(struct gen_known_faults *faults, const char *path)
 {
     static char text[FILE_MAX];
-    FILE *file = fopen(options->known_path, "re");
+    FILE *file = fopen(path, "re");
+    memset(text, 0, sizeof(text));
     if (file == NULL || fread(text, 1, sizeof(text), file) == sizeof(text) || fclose(file) != 0) {
-        fprintf(stderr, "%s cannot be read, or has more than %d bytes\n", options->known_path,
-                FILE_MAX - 1);
+        fprintf(stderr, "%s cannot be read, or has more than %d bytes\n", path, FILE_MAX - 1);
         exit(2);
     }
-    int line = gen_known_faults_parse(&options->known, text);
+    int line = gen_known_faults_parse(faults, text);
     if (line != 0) {
         fprintf(
             stderr,
             "%s:%d: write a name, or below one 'INVARIANT breach CIRCUMSTANCE... | PROGRAM SEED'\n",
-            options->known_path, line);
+            path, line);
         exit(2);
     }
 }
@@ -320,6 +320,29 @@ static bool read_option(struct options *options, int letter)
     options->lists |= letter == 'l';
     options->plays_examples &= letter != 'n' && letter != 'f';
     return letter != '?' && letter != 'h';
+}
+
+static int play_fixed(void)
+{
+    static struct gen_known_faults fixed;
+    int wrong = 0, played = 0;
+    read_faults(&fixed, GEN_FIXED_FAULTS);
+    for (const struct gen_known_fault *row = fixed.rows; row < fixed.rows + fixed.count; row++) {
+        struct gen_plan plan;
+        if (strcmp(row->program, gen_cluster_type.name) != 0)
+            continue;
+        draw(&plan, row->seed);
+        struct gen_finding finding =
+            gen_play(&plan, TELLS_NOTHING, &(struct exception_counts){{0}});
+        played++;
+        if (finding.kind[0] == '\0')
+            continue;
+        printf("%s:%d: seed %llu is wrong again: %s: %s\n", GEN_FIXED_FAULTS, row->line,
+               (unsigned long long)row->seed, finding.kind, finding.text);
+        wrong++;
+    }
+    printf("%d of %d histories of fixed faults are right\n", played - wrong, played);
+    return wrong > 0;
 }
 
 int main(int argc, char **argv)
@@ -351,11 +374,11 @@ int main(int argc, char **argv)
         printf(usage, gen_cluster_type.name, gen_cluster_type.name);
         return letter == 'h' ? 0 : 2;
     }
-    read_known(&options);
+    read_faults(&options.known, options.known_path);
     if (PLANTED_EXPECTS[0] != '\0')
         return find_planted(&options);
     if (options.is_single)
         return tell_seed(&options);
     int failed = play_many(&options);
-    return options.plays_examples ? play_examples(&options) | failed : failed;
+    return options.plays_examples ? play_examples(&options) | play_fixed() | failed : failed;
 }

@@ -355,7 +355,8 @@ static Ephor__Service *build_service(struct build *build, const struct conf_valu
     if (from == NULL || from->parent == conf_doc_map(build->doc, "services"))
         service->written_budgets =
             (is_written_as(&scope, "restart_budget", DEFAULT_RESTARTS) ? WRITTEN_RESTARTS : 0) |
-            (is_written_as(&scope, "moves_max", DEFAULT_MOVES) ? WRITTEN_MOVES : 0);
+            (is_written_as(&scope, "moves_max", DEFAULT_MOVES) ? WRITTEN_MOVES : 0) |
+            (is_written_as(&scope, "site_moves_max", DEFAULT_SITE_MOVES) ? WRITTEN_SITE_MOVES : 0);
     conf_build_steps(build->conf, from, service);
     return service;
 }

@@ -184,6 +184,10 @@ bool ledger_is_halting(const struct core *core, int32_t member)
 bool ledger_is_unstarted(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
+    for (int32_t i = m->checks; i != NONE && !m->has_worked; i = core_check(core, i)->next)
+        if (core_check(core, i)->is_monitor && core_check(core, i)->verdict == STATE_OK &&
+            core_check(core, i)->since_ms >= core_node(core, m->node)->reach_since_ms)
+            return false;
     return !m->has_worked && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
            core_member_more(core, m)->tries == 0 &&
            !ledger_instance_of(core, member)->was_launched && !ledger_is_outdated(core, member) &&

@@ -144,7 +144,11 @@ static void redirect(struct core *core, struct service *s, const struct decision
 static void abandon(struct core *core, struct service *s, const struct decision *d,
                     struct effects *effects)
 {
-    bool has_stopped = ledger_progress(s) == GOAL_BETWEEN;
+    /* An instance that was taken for stopped does not become the active one again. */
+    bool has_stopped =
+        ledger_progress(s) == GOAL_BETWEEN ||
+        (s->from != NONE &&
+         core_member_more(core, core_member(core, s->from))->unconfirmed_stop_ms != 0);
     enum rule cause = (enum rule)s->cause;
     journal_add(effects, cause == RULE_ORDERED ? SEVERITY_INFO : SEVERITY_WARNING, EVENT_HOLD,
                 service_name(s), "%s (rule %d, %s): %s", has_stopped ? "not started" : "not moved",
@@ -159,10 +163,11 @@ static void abandon(struct core *core, struct service *s, const struct decision 
 }
 
 /* The members on nodes whose checks fail may now be the best that is left. */
-static void note_failed_start(struct core *core, const struct service *s)
+static void note_failed_start(struct core *core, const struct service *s, struct effects *effects)
 {
     verdict_note_run(core, s->target, true);
-    core->is_stale |= core->critical_nodes > 0;
+    if (core->critical_nodes > 0 && core_is_gathered(core, NULL, NULL))
+        verdict_refresh_member(core, s->target, effects);
 }
 
 static void avoid_target(struct core *core, const struct service *s)
@@ -185,7 +190,7 @@ static void give_up(struct core *core, struct service *s, bool may_run, const ch
     journal_add(effects, SEVERITY_ERROR, EVENT_SERVICE, service_name(s), "%s did not take over: %s",
                 core_node_of(core, s->target)->name, why);
     avoid_target(core, s);
-    note_failed_start(core, s);
+    note_failed_start(core, s, effects);
     stop_request_note_failure(core, s);
     if (!may_run) {
         drop_goal(core, s);
@@ -336,7 +341,7 @@ static void start(struct core *core, struct service *s, struct effects *effects)
     move_set_active(core, s, s->target);
     unconfirmed_stop_forget(core, s->target);
     if (service_has_start(s))
-        probe_note_start(core, s->target);
+        probe_note_start(core, s->target, effects);
     if (s->run == RUN_ACTIVE)
         ledger_forget_definition(core, s->target);
     replication_note_promotion(core, number_of(core, s));
@@ -362,7 +367,7 @@ static void finish(struct core *core, struct service *s, const char *doubt, stru
                     "its checks have not confirmed yet that it works on %s; %s",
                     core_node_of(core, s->target)->name, doubt);
     if (core_member(core, s->target)->verdict == STATE_CRITICAL && doubt[0] != '\0')
-        note_failed_start(core, s);
+        note_failed_start(core, s, effects);
     move_finish(core, number_of(core, s), effects);
 }
 
@@ -562,7 +567,7 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                f->outcome.result == RESULT_UNKNOWN) {
         move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
-        if (f->outcome.result == RESULT_UNKNOWN)
+        if (f->outcome.result == RESULT_UNKNOWN || ledger_has_failed_start(s))
             probe_note_lost_demotion(core, s->from);
         note_failed_stop(core, s);
     } else if (is_done) {

@@ -15,6 +15,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -135,9 +136,12 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
         common_cause_changed(core, member, fall_ms);
         return;
     }
-    int64_t delay_ms = (int64_t)HALT_AGAIN_MS << instance->failed_halts;
-    instance->halt_again_ms =
-        core->at_ms + (delay_ms < STOP_AGAIN_MAX_MS ? delay_ms : STOP_AGAIN_MAX_MS);
+    /* The command is not to blame for a lost node, so it is sent as soon as that is back. */
+    int64_t delay_ms = node_is_unreachable(core_node(core, m->node))
+                           ? 0
+                           : (int64_t)HALT_AGAIN_MS << instance->failed_halts;
+    int64_t most_ms = tie_walk_finds_outage(core, m->service) ? HALT_AGAIN_MS : STOP_AGAIN_MAX_MS;
+    instance->halt_again_ms = core->at_ms + (delay_ms < most_ms ? delay_ms : most_ms);
     if (instance->failed_halts < FAILED_STOPS_MAX)
         instance->failed_halts++;
 }
@@ -372,11 +376,11 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
         want_restart(core, d, effects);
     } else if (step->action == ACTION_RESTART) {
         forget_halt(core, m);
-        probe_note_start(core, d->target);
+        probe_note_start(core, d->target, effects);
         restart_begin_command(core, m);
     } else if (step->action == ACTION_HALT || step->action == ACTION_LAUNCH) {
         if (step->action == ACTION_LAUNCH)
-            probe_note_start(core, d->target);
+            probe_note_start(core, d->target, effects);
         open_clone_command(core, step, effects);
     } else if (step->action == ACTION_CONFIRM_RESTART) {
         note_end_of_command(core, m, false);

@@ -210,7 +210,10 @@ bool plan_clone(const struct core *core, int32_t member, struct decision *d, enu
     if (!s->is_clone || s->is_observed || ledger_is_busy(m))
         return false;
     if (ledger_instance_of(core, member)->is_halted) {
-        *action = launch(core, member, stop_request_excuses(core, s), d);
+        *action = launch(core, member,
+                         stop_request_excuses(core, s) ||
+                             (ledger_was_moved_by(s, RULE_STOPPED) && s->active == NONE),
+                         d);
         return true;
     }
     if (needs_first_start(core, member)) {

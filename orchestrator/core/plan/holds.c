@@ -135,15 +135,18 @@ struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int
 }
 
 /* An address that has failed can harm no dependant by moving. */
-bool holds_ignore_users(const struct service *s, enum rule rule)
+bool holds_ignore_users(const struct core *core, int32_t service, enum rule rule)
 {
+    const struct service *s = core_service(core, service);
+    if (rule == RULE_TOGETHER && dependency_head(core, service) != service)
+        rule = ledger_goal(core_service(core, dependency_head(core, service))).rule;
     return s->is_observed || (!activity_moves_by_command(s) &&
                               (cause_urgency(rule) == MOVE_FAILURE || rule == RULE_PLACE));
 }
 
 static bool has_stuck_user(struct wish *w)
 {
-    return service_of(w)->is_tied && !holds_ignore_users(service_of(w), w->rule) &&
+    return service_of(w)->is_tied && !holds_ignore_users(w->core, w->service, w->rule) &&
            order_is_blocked(w->core, w->service,
                             holds_stop_terms(w->core, w->service, w->target, w->rule), w->trace,
                             w->d);

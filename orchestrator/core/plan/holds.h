@@ -51,6 +51,6 @@ struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int
                                    enum rule rule);
 
 /* Does this goal go on although a dependant cannot be stopped? */
-bool holds_ignore_users(const struct service *s, enum rule rule);
+bool holds_ignore_users(const struct core *core, int32_t service, enum rule rule);
 
 #endif

@@ -7,6 +7,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/foreign_address.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
@@ -123,8 +124,10 @@ static bool has_recovered(const struct move *m)
            node_is_reached(core_node(m->core, origin->node));
 }
 
-static bool is_drain_over(const struct move *m)
+static bool is_request_over(const struct move *m)
 {
+    if (m->goal.rule == RULE_STOPPED)
+        return !m->s->is_stopped;
     return m->goal.rule == RULE_DRAIN &&
            node_standing(core_node_of(m->core, m->goal.origin)) == STANDING_USABLE;
 }
@@ -140,7 +143,7 @@ static bool check_reason(struct move *m)
         core_member_more(m->core, core_member(m->core, m->goal.origin));
     if (origin->avoid_until_ms > m->core->at_ms || origin->unconfirmed_stop_ms != 0 ||
         !(is_for_others ? order_find_going(m->core, m->service).service == NONE
-                        : has_recovered(m) || is_drain_over(m)))
+                        : has_recovered(m) || is_request_over(m)))
         return false;
     rule_decide(m->d, NULL, m->goal.rule, "its reason has passed");
     return abandon(m);
@@ -162,7 +165,7 @@ static bool await_users(struct move *m)
         return false;
     if (!is_blocked(m))
         return order_find_active_user(m->core, m->service) != NONE;
-    return !holds_ignore_users(m->s, m->goal.rule) && abandon(m);
+    return !holds_ignore_users(m->core, m->service, m->goal.rule) && abandon(m);
 }
 
 /* ---------------------------------------------------------------- the old instance */
@@ -176,7 +179,14 @@ static enum action choose_force(const struct move *m)
     if (node_is_reached(core_node(m->core, node)) &&
         (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m)))
         return ACTION_KEEP;
-    if (m->command.kind != COMMAND_FENCE && isolation_is_possible(m->core, m->goal.origin, NULL))
+    /* No other member is promoted next to one that answers as a primary, even behind closed ports.
+     */
+    const struct replication *r = replication_of(m->core, m->service);
+    bool needs_fence =
+        r != NULL && node_is_reached(core_node(m->core, node)) && fence_can(m->core, node) &&
+        replication_replica(m->core, r, m->goal.origin)->position.role == POSITION_PRIMARY;
+    if (m->command.kind != COMMAND_FENCE && !needs_fence &&
+        isolation_is_possible(m->core, m->goal.origin, NULL))
         return ACTION_ISOLATE;
     return fence_can(m->core, node) ? ACTION_FENCE : ACTION_KEEP;
 }
@@ -251,7 +261,7 @@ static bool stop_again(struct move *m)
     if (due_ms > m->core->at_ms)
         rule_wake(m->d, due_ms);
     return due_ms != 0 && due_ms <= m->core->at_ms && node_takes_commands(node) &&
-           take(m, ACTION_CLEAR, "");
+           (ledger_is_busy(core_member(m->core, m->goal.origin)) || take(m, ACTION_CLEAR, ""));
 }
 
 /* ---------------------------------------------------------------- the new instance */
@@ -358,7 +368,8 @@ static bool clear_for_start(struct move *m)
 {
     int32_t user = m->s->has_users ? order_find_active_user(m->core, m->service) : NONE;
     bool is_unnoticed = user != NONE && order_takes_over(m->core, m->s) &&
-                        ledger_progress(core_service(m->core, user)) >= GOAL_BETWEEN;
+                        ledger_progress(core_service(m->core, user)) >= GOAL_BETWEEN &&
+                        !activity_has_commands(m->core, core_service(m->core, user));
     if (!service_has_start(m->s) || is_unnoticed || !await_users(m))
         return false;
     if (m->action == ACTION_NONE)

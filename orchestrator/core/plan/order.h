@@ -38,6 +38,12 @@ bool order_takes_over(const struct core *core, const struct service *s);
 struct going order_find_going(const struct core *core, int32_t service);
 struct going order_find_going_on(const struct core *core, int32_t service, int32_t node);
 
+/* Does a spread service have enough members that work, without this one? */
+bool order_has_enough(const struct core *core, const struct service *s, int32_t except);
+
+/* Returns a member whose restart takes away what others require, or NONE. */
+int32_t order_find_restarted(const struct core *core, const struct service *s);
+
 struct missing {
     int32_t service; /* It does not work; NONE: All do. */
     bool is_coming;  /* Ephor is about to put that right, for all of them. */

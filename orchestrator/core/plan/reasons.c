@@ -92,7 +92,8 @@ bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, 
     int64_t due_ms = node->reach_since_ms + SILENT_MS;
     if (!node->is_silent || !node_is_unreachable(node) || node->keeping == KEEPING_YES ||
         (has_lease && node->keeping == KEEPING_UNSEEN) ||
-        core_member(core, member)->verdict != STATE_UNKNOWN)
+        core_member(core, member)->verdict == STATE_CRITICAL ||
+        health_has_passing_check(core, core_member(core, member)))
         return false;
     if (core->at_ms < due_ms)
         rule_wake(d, due_ms);
@@ -123,7 +124,8 @@ static bool is_redefined(struct look *l)
 
 bool reasons_has_heir(const struct core *core, int32_t member, int32_t other)
 {
-    return ledger_is_halting(core, member) && other != NONE &&
+    return ledger_is_halting(core, member) &&
+           ledger_running(core_member(core, member)) != COMMAND_RESTART && other != NONE &&
            order_find_going_on(core, core_member(core, other)->service,
                                core_member(core, other)->node)
                    .service == NONE;
@@ -142,10 +144,13 @@ static bool is_down_and_stuck(const struct look *l)
     bool is_down = false, is_stuck = false;
     for (int32_t i = l->service; i != NONE; i = dependency_next_of_group(l->core, l->service, i)) {
         const struct service *s = core_service(l->core, i);
-        if (s->active == NONE || ledger_is_moving(s))
+        int32_t place = order_place_of_group(l->core, i);
+        if (place == NONE || ledger_is_moving(s))
             continue;
-        is_down |= core_member(l->core, s->active)->verdict == STATE_CRITICAL;
-        is_stuck |= core_member_more(l->core, core_member(l->core, s->active))->failed_stops > 0;
+        const struct member *m = core_member(l->core, s->active == NONE ? place : s->active);
+        is_down |= s->active == NONE ? core_member_more(l->core, m)->avoid_until_ms > l->core->at_ms
+                                     : m->verdict == STATE_CRITICAL;
+        is_stuck |= s->active != NONE && core_member_more(l->core, m)->failed_stops > 0;
     }
     return is_down && is_stuck &&
            !move_limits_has_none_left(l->core, l->s, NULL, &(struct decision){.wake_ms = NEVER_MS});
@@ -183,7 +188,8 @@ static bool has_lost_role(struct look *l)
 {
     if (!works(l) || !probe_has_lost_role(l->core, l->s->active) || !node_is_reached(look_node(l)))
         return false;
-    l->wish.holds &= ~(unsigned)HOLD_FAILED_STOP;
+    if (!ledger_was_moved_by(l->s, RULE_ROLE_LEASE)) /* That was this very try. */
+        l->wish.holds &= ~(unsigned)HOLD_FAILED_STOP;
     /* The end of its lease would stop a member that has booted as a master. */
     if (role_lease_of(l->core, l->s) != NULL)
         l->wish.rule = RULE_ROLE_LEASE;
@@ -312,6 +318,11 @@ static bool fails_back(struct look *l)
     char wait[32];
     if (more->better == NONE || !l->s->failback_auto)
         return false;
+    if (dependency_is_group_down(l->core, l->service)) {
+        rule_decide(l->d, l->trace, RULE_HEALTHY, "it returns to %s only while its group works",
+                    core_node_of(l->core, more->better)->name);
+        return true;
+    }
     if (more->moved_ms > 0 && more->moved_ms + settings->hold_down_ms > due_ms)
         due_ms = more->moved_ms + settings->hold_down_ms;
     if (due_ms <= l->core->at_ms)

@@ -14,14 +14,6 @@ static bool is_avoided(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->avoid_until_ms > core->at_ms;
 }
 
-/* A further try would look like a recovery, and begin the wait of rule 35 again. */
-static bool has_given_up(const struct look *l, int32_t place)
-{
-    int64_t until_ms = core_member_more(l->core, core_member(l->core, place))->avoid_until_ms;
-    return l->head->rule == RULE_SITE_WAIT &&
-           until_ms + service_settings(l->head)->site_wait_ms > l->core->at_ms;
-}
-
 /* A head that has returned to a node in maintenance, or cannot leave it, keeps its followers. */
 static bool may_join(const struct look *l, int32_t place, char reason[TEXT_SIZE])
 {
@@ -46,9 +38,8 @@ bool reason_is_away_from_head(struct look *l)
         rule_pass(l->trace, RULE_TOGETHER, "it is where %s is", service_name(l->head));
         return false;
     }
-    text_copy(reason, sizeof(reason),
-              place == NONE ? _("it has no member there") : _("it could not be started again"));
-    if (place == NONE || has_given_up(l, place) || !may_join(l, place, reason)) {
+    text_copy(reason, sizeof(reason), _("it has no member there"));
+    if (place == NONE || !may_join(l, place, reason)) {
         rule_decide(l->d, l->trace, RULE_NO_CANDIDATE,
                     "%s is on %s, where this service is not fit, because %s", service_name(l->head),
                     core_node_of(l->core, l->head->active)->name, reason);
@@ -72,7 +63,7 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (place == NONE)
         return _("it has no member there");
     const struct member *m = core_member(l->core, place);
-    if (is_avoided(l->core, place) || has_given_up(l, place))
+    if (is_avoided(l->core, place))
         return _("it could not be started again");
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
         !decide_can_restart(l->core, place))

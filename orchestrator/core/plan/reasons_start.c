@@ -9,6 +9,7 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -73,6 +74,21 @@ bool reason_is_in_place(struct look *l)
     return instances_decide(l->core, l->service, l->trace, l->d);
 }
 
+/* Returns a service that has to be apart from this group, and may turn out to run already. */
+static int32_t find_unlocated_rival(const struct core *core, int32_t head)
+{
+    for (int32_t own = head; own != NONE; own = dependency_next_of_group(core, head, own)) {
+        const struct service *s = core_service(core, own);
+        for (int32_t m = s->member_first; m < s->member_first + s->member_count && s->is_apart; m++)
+            for (int32_t i = core_node_of(core, m)->members; i != NONE;
+                 i = core_member(core, i)->next_on_node)
+                if (dependency_is_apart(core, own, core_member(core, i)->service) &&
+                    instances_is_unlocated(core, i))
+                    return core_member(core, i)->service;
+    }
+    return NONE;
+}
+
 bool reason_has_no_place(struct look *l)
 {
     int64_t end_ms = fit_waiting_end_ms(l->core, l->s);
@@ -89,6 +105,13 @@ bool reason_has_no_place(struct look *l)
         rule_wake(l->d, end_ms);
         rule_decide(l->d, l->trace, RULE_WAITING, "waiting for the first results from %s",
                     node->name);
+        return true;
+    }
+    int32_t rival = l->core->at_ms < end_ms ? find_unlocated_rival(l->core, l->service) : NONE;
+    if (rival != NONE) {
+        rule_wake(l->d, end_ms);
+        rule_decide(l->d, l->trace, RULE_WAITING, "finding out where %s runs",
+                    service_name(core_service(l->core, rival)));
         return true;
     }
     rule_pass(l->trace, RULE_WAITING, "all members have been checked");

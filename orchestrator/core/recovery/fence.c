@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
@@ -243,8 +244,10 @@ void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct 
     parting_note_boot(core, i, boot, effects);
     if (is_new && core->rules >= RULES_ALONE)
         node->former_boot = node->boot;
-    if (is_new)
+    if (is_new) {
+        ledger_withdraw_starts(core, i, effects);
         probe_note_boot(core, i);
+    }
     if (is_new || node->boot == 0)
         node->boot = boot;
 }

@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
@@ -48,6 +49,13 @@ static bool is_being_probed(const struct core *core, int32_t member)
            probe_of(core, member)->failure[0] == '\0' &&
            !node_is_unreachable(core_node_of(core, member)) &&
            !core_node_of(core, member)->is_seen_only;
+}
+
+bool instances_is_unlocated(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return service_of(core, member)->active == NONE &&
+           (r != NULL ? !r->is_reported : is_being_probed(core, member));
 }
 
 bool instances_may_exist(const struct core *core, const struct service *s)
@@ -276,13 +284,20 @@ static const char *find_obstacle(const struct core *core, int32_t member)
     return keeps_returning(core, member) ? _("something keeps starting it") : NULL;
 }
 
+static bool is_being_left(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    return ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
+}
+
 static bool awaits_dependant(const struct core *core, const struct member *m)
 {
     if (!core_service(core, m->service)->is_tied)
         return false;
     for (int32_t i = core_node(core, m->node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
-        bool is_left_over = core->rules >= RULES_PLANNER && ledger_needs_stop(core, i);
+        bool is_left_over =
+            core->rules >= RULES_PLANNER && (ledger_needs_stop(core, i) || is_being_left(core, i));
         if ((!is_being_probed(core, i) && !is_surplus(core, i) && !is_left_over) ||
             find_obstacle(core, i) != NULL)
             continue;

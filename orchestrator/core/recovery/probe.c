@@ -8,6 +8,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
@@ -117,7 +118,9 @@ static enum instance_state judge_by_checks(const struct core *core, int32_t memb
         (known != INSTANCE_UNPROBED || core->at_ms < probe_of(core, member)->begun_ms + PLACING_MS))
         return known;
     bool is_stuck = probe_is_positive(core, member) && core_member_more(core, m)->failed_stops > 0;
-    return is_first || is_stuck ? INSTANCE_POSSIBLE : INSTANCE_ABSENT;
+    return is_first || is_stuck || probe_of(core, member)->since_boot == SINCE_BOOT_ANSWERED
+               ? INSTANCE_POSSIBLE
+               : INSTANCE_ABSENT;
 }
 
 /* After a boot SSH often works before the server does, which then starts as a master after all. */
@@ -332,8 +335,25 @@ int64_t probe_next_ms(const struct core *core, int32_t service)
 
 /* ---------------------------------------------------------------- events */
 
-void probe_note_start(struct core *core, int32_t member)
+void probe_note_answer(struct core *core, int32_t member)
 {
+    if (probe_of(core, member)->since_boot != SINCE_BOOT_SILENT)
+        return;
+    change(core, member)->since_boot = SINCE_BOOT_ANSWERED;
+    note_change(core, member);
+}
+
+static void note_command(struct core *core, int32_t member)
+{
+    if (probe_of(core, member)->since_boot != SINCE_BOOT_SETTLED)
+        change(core, member)->since_boot = SINCE_BOOT_SETTLED;
+}
+
+void probe_note_start(struct core *core, int32_t member, struct effects *effects)
+{
+    note_command(core, member);
+    if (probation_note_start(core, member) && core_is_gathered(core, NULL, NULL))
+        verdict_refresh_member(core, member, effects);
     if (probe_of(core, member)->has_booted)
         change(core, member)->has_booted = false;
     if (ledger_instance_of(core, member)->booted_ms != 0)
@@ -366,6 +386,7 @@ static bool has_found_nothing(const struct core *core, int32_t member, const str
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
 {
     const struct member_probe *p = probe_of(core, member);
+    note_command(core, member);
     if (!probe_applies(core, core_member(core, member)->service) || p->instance == INSTANCE_ABSENT)
         return;
     if (f->kind != FACT_OUTCOME || f->outcome.result == RESULT_DONE) {
@@ -435,6 +456,7 @@ void probe_note_boot(struct core *core, int32_t node)
             change(core, i)->monitor = MONITOR_NONE;
         } else if (core->rules >= RULES_PLANNER) {
             change(core, i)->begun_ms = core->at_ms;
+            change(core, i)->since_boot = SINCE_BOOT_SILENT;
             change(core, i)->has_booted =
                 core_service(core, core_member(core, i)->service)->has_users;
         }

@@ -170,12 +170,20 @@ static bool advance_held(struct core *core, struct vip *vip, struct effects *eff
     return true;
 }
 
+/* A node that has just returned has yet to report whether its lease has lasted. */
+static int64_t reported_ms(const struct core *core, const struct vip *vip)
+{
+    return core->rules < RULES_PLANNER || vip->holder == NONE
+               ? 0
+               : core_node(core, vip->holder)->reach_since_ms + ROLE_ARM_MS;
+}
+
 /* A role that may have expired is kept, because the recovery after the pause depends on it. */
 static bool can_rest(const struct core *core, const struct service *s, const struct vip *vip)
 {
     return !ledger_is_moving(s) && vip->phase == VIP_HELD && !vip->role.is_open &&
            vip->role.order >= vip->order && vip->role.arming != ARMING_EXPIRED &&
-           node_is_reached(core_node(core, vip->holder));
+           node_is_reached(core_node(core, vip->holder)) && core->at_ms >= reported_ms(core, vip);
 }
 
 bool role_lease_advance(struct core *core, const struct service *s, enum role_duty duty,
@@ -215,7 +223,10 @@ int64_t role_lease_next_ms(const struct core *core, const struct service *s)
     if (vip == NULL)
         return NEVER_MS;
     int64_t due_ms = vip->phase == VIP_LOST ? vip_put_back_due_ms(core, vip) : vip->role.due_ms;
-    return due_ms > core->at_ms ? due_ms : NEVER_MS;
+    due_ms = due_ms > core->at_ms ? due_ms : NEVER_MS;
+    return reported_ms(core, vip) > core->at_ms && reported_ms(core, vip) < due_ms
+               ? reported_ms(core, vip)
+               : due_ms;
 }
 
 /* ---------------------------------------------------------------- questions */

@@ -406,6 +406,8 @@ void replication_apply(struct core *core, const struct fact *f, bool is_held,
     r->is_read = core->parting.generation != 0;
     r->is_answered = is_answer;
     stale_service(core, service);
+    if (s->is_apart && s->active == NONE && core->rules >= RULES_PLANNER)
+        stale_tied(core);
 }
 
 void replication_note_promotion(struct core *core, int32_t service)

@@ -11,6 +11,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/budget.h"
@@ -255,6 +256,17 @@ static bool is_last_resort(const struct core *core, int32_t member)
            (lacks_holder(core, s) || (m->is_known && has_incurable_holder(core, s)));
 }
 
+/* No other member could be promoted next to it. Once it has that place, it can be stopped in order,
+ * or moved. */
+static bool already_leads(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct replication *r = replication_of(core, service);
+    return core->rules >= RULES_PLANNER && r != NULL &&
+           core_service(core, service)->active == NONE &&
+           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
+}
+
 static bool stands_alone(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
@@ -274,7 +286,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "a changed check has not passed on %s yet",
                       core_node_of(core, member)->name);
     if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) ||
-        is_last_resort(core, member))
+        is_last_resort(core, member) || already_leads(core, member))
         return true;
     return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }
@@ -287,16 +299,6 @@ static uint32_t size_of_set(const struct core *core, int32_t head)
     for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;)
         size++;
     return size;
-}
-
-/* No other member could be promoted next to it. Its followers can then ask for a move. */
-static bool already_leads(const struct core *core, int32_t member)
-{
-    int32_t service = core_member(core, member)->service;
-    const struct replication *r = replication_of(core, service);
-    return core->rules >= RULES_PLANNER && r != NULL &&
-           core_service(core, service)->active == NONE &&
-           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
 }
 
 /* It was running before Ephor has placed its service. That counts only for `apart`, because only
@@ -312,7 +314,8 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
-    if (node->capacity == 0 && !core_service(core, m->service)->is_apart)
+    if ((node->capacity == 0 && !core_service(core, m->service)->is_apart) ||
+        already_leads(core, member))
         return true;
     int32_t head = dependency_head(core, m->service);
     uint32_t others = 0;
@@ -332,7 +335,7 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     return refuse(reason, "%s is full: %u of %u services", node->name, others, node->capacity);
 }
 
-/* Nothing has tried to run this follower, or it lacks what its group has yet to start. Its checks
+/* Nothing has tried to run this follower, or it lacks a service that it requires. Its checks
  * then say nothing about its node. */
 static bool awaits_start(const struct core *core, int32_t member)
 {
@@ -340,9 +343,11 @@ static bool awaits_start(const struct core *core, int32_t member)
     if (core->rules < RULES_PLANNER)
         return false;
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (dependency_head(core, i) == dependency_head(core, service) &&
-            !dependency_is_up(core, i) && can_begin(core, member, false, NULL))
+        if ((!dependency_is_up(core, i) || core_service(core, i)->verdict == STATE_CRITICAL) &&
+            can_begin(core, member, false, NULL))
             return true;
+    if (role_lease_has_expired(core, member)) /* Its node has closed its ports. */
+        return true;
     return core_service(core, service)->is_clone &&
            (ledger_is_halting(core, member) || ledger_is_unstarted(core, member));
 }

@@ -2,12 +2,15 @@
 #include "orchestrator/core/rules/fit.h"
 
 #include "orchestrator/core/ledger/causes.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
+
+enum { REMEMBERED_MS = 600000 };
 
 /* Returns how much speaks for a service that needs a place being here already. */
 static int rank_place(const struct core *core, int32_t member)
@@ -31,6 +34,20 @@ int64_t fit_left_until_ms(const struct core *core, int32_t member)
     return until_ms > core->at_ms ? until_ms : 0;
 }
 
+/* The checks of a stopped instance cannot show that it still fails. Without this memory, a group
+ * would go back and forth between two broken nodes, and never try a third. */
+static int64_t find_recent_failure_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    int64_t latest_ms = 0;
+    for (int32_t i = m->service; i != NONE; i = dependency_next_of_group(core, m->service, i)) {
+        int32_t own = dependency_member_on(core, i, m->node);
+        int64_t failed_ms = own == NONE ? 0 : ledger_instance_of(core, own)->failed_ms;
+        latest_ms = failed_ms > latest_ms ? failed_ms : latest_ms;
+    }
+    return latest_ms > core->at_ms - REMEMBERED_MS ? latest_ms : 0;
+}
+
 static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t site)
 {
     const struct member *x = core_member(core, a), *y = core_member(core, b);
@@ -47,6 +64,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
         return better_member_penalty(core, a) < better_member_penalty(core, b);
     if (fit_left_until_ms(core, a) != fit_left_until_ms(core, b))
         return fit_left_until_ms(core, a) < fit_left_until_ms(core, b);
+    if (find_recent_failure_ms(core, a) != find_recent_failure_ms(core, b))
+        return find_recent_failure_ms(core, a) < find_recent_failure_ms(core, b);
     if (scores_compare(core, a, b) != 0)
         return scores_compare(core, a, b) > 0;
     return x->priority > y->priority;

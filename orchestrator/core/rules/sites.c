@@ -5,6 +5,7 @@
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -83,6 +84,8 @@ static bool has_budget(const struct core *core, const struct service *s, enum ru
                     service_name(s));
         return false;
     }
+    if (!settings_limit_site_moves(settings))
+        next_ms = move_limits_relax(core, s, next_ms);
     if (next_ms <= core->at_ms || cause_has(cause, MOVE_HAS_NO_NODE))
         return true;
     rule_wake(d, next_ms);
@@ -219,15 +222,28 @@ static int64_t excused_until_ms(const struct vip *vip)
     return vip->site == NO_SITE ? 0 : vip->moved_ms + ANNOUNCED_MS;
 }
 
+/* A further try is no recovery yet. */
+static bool is_group_moving(const struct core *core, const struct service *s)
+{
+    int32_t head = (int32_t)(s - core_service(core, 0));
+    for (int32_t i = head; i != NONE;
+         i = core->rules < RULES_PLANNER ? NONE : dependency_next_of_group(core, head, i))
+        if (ledger_is_moving(core_service(core, i)))
+            return true;
+    return false;
+}
+
 int64_t site_watch(struct core *core, struct service *s)
 {
     if (site_of_service(core, s) == NO_SITE)
         return NEVER_MS;
     /* A head is not critical while it waits because of a service that belongs with it. */
-    bool is_failing = s->verdict == STATE_CRITICAL || s->rule == RULE_SITE_WAIT;
+    bool is_failing = s->verdict == STATE_CRITICAL || s->rule == RULE_SITE_WAIT ||
+                      (core->rules >= RULES_PLANNER &&
+                       dependency_is_group_down(core, (int32_t)(s - core_service(core, 0))));
     if (is_failing && state_of(core, s)->failing_ms == 0)
         core_change_service(core, s)->site.failing_ms = core->at_ms;
-    else if (!is_failing && state_of(core, s)->failing_ms != 0 && !ledger_is_moving(s))
+    else if (!is_failing && state_of(core, s)->failing_ms != 0 && !is_group_moving(core, s))
         core_change_service(core, s)->site.failing_ms = 0;
     int64_t wake_ms =
         site_of_return(core, s) == NO_SITE ? NEVER_MS : state_of(core, s)->return_until_ms;

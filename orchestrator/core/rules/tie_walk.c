@@ -78,3 +78,13 @@ int32_t tie_walk_find_first(const struct core *core, int32_t user, int32_t base)
         continue;
     return i;
 }
+
+bool tie_walk_finds_outage(const struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    int32_t i = service;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    while (i != NONE && !dependency_is_group_down(core, dependency_head(core, i)))
+        i = tie_walk_next(&walk);
+    return i != NONE;
+}

@@ -26,4 +26,7 @@ int32_t tie_walk_next(struct tie_walk *walk);
  */
 int32_t tie_walk_find_first(const struct core *core, int32_t user, int32_t base);
 
+/* Is this service down, or its group, or one that it requires? */
+bool tie_walk_finds_outage(const struct core *core, int32_t service);
+
 #endif

@@ -45,8 +45,10 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &probe.has_address);
     visit_bool(v, &probe.is_new);
     visit_bool(v, &probe.was_down);
-    if (core->rules >= RULES_PLANNER)
+    if (core->rules >= RULES_PLANNER) {
         visit_bool(v, &probe.has_booted);
+        visit_u8(v, &probe.since_boot, SINCE_BOOT_COUNT);
+    }
     visit_text(v, probe.failure, sizeof(probe.failure));
     if (v->mode == VISIT_READ)
         core_change_member(core, m)->probe = probe;

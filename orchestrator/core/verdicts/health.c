@@ -212,7 +212,7 @@ static bool is_usable(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     return node->verdict != STATE_CRITICAL && !node->is_silent &&
-           !ledger_instance_of(core, member)->has_failed &&
+           ledger_instance_of(core, member)->failed_ms == 0 &&
            (s->run != RUN_EVERYWHERE || s->can_promote ||
             tally_checks(core, m->checks).state != STATE_CRITICAL);
 }
@@ -236,7 +236,7 @@ uint32_t health_count_places(const struct core *core, const struct service *s, u
 
 /* ---------------------------------------------------------------- members */
 
-static bool has_passing_check(const struct core *core, const struct member *m)
+bool health_has_passing_check(const struct core *core, const struct member *m)
 {
     for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
         if (health_serves(health_of_check(core, i)))
@@ -268,11 +268,12 @@ struct health health_of_member(const struct core *core, int32_t member)
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
     bool is_node_down = (node->verdict == STATE_CRITICAL && m->verdict == STATE_CRITICAL) ||
-                        (node->is_silent && !has_passing_check(core, m));
+                        (node->is_silent && !health_has_passing_check(core, m));
     enum state own = is_node_down ? tally_checks(core, m->checks).state : STATE_CRITICAL;
     if (own <= STATE_WARNING && core->rules >= RULES_EVIDENCE && !may_be_dead(core, m) &&
-        (has_passing_check(core, m) || (core_is_active(core, member) &&
-                                        answers_at_address(core, core_service(core, m->service)))))
+        (health_has_passing_check(core, m) ||
+         (core_is_active(core, member) &&
+          answers_at_address(core, core_service(core, m->service)))))
         return judge_checks(core, own, m->checks);
     if (own != STATE_CRITICAL)
         return core->rules >= RULES_EVIDENCE && !node->is_silent

@@ -24,6 +24,8 @@ static inline bool health_serves(struct health health)
     return health.serving == SERVING_YES || health.serving == SERVING_PARTLY;
 }
 
+bool health_has_passing_check(const struct core *core, const struct member *m);
+
 /* Returns the state that users see of an object with this health and verdict. */
 static inline enum state health_state(struct health health, enum state verdict)
 {

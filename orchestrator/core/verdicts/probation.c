@@ -139,6 +139,17 @@ bool probation_is_just_restored(const struct core *core, const struct check *che
     return check->keeps_power && core_check_more(core, check)->restored_index == core->policy_index;
 }
 
+bool probation_note_start(struct core *core, int32_t member)
+{
+    bool has_changed = false;
+    for (int32_t i = core_member(core, member)->checks; i != NONE; i = core_check(core, i)->next) {
+        struct check *check = core_check(core, i);
+        if (check->is_monitor && check->probation != PROBATION_NONE)
+            has_changed = check->keeps_power = true;
+    }
+    return has_changed;
+}
+
 void probation_note_pass(struct check *check)
 {
     if (check->probation == PROBATION_CHANGED)

@@ -44,4 +44,8 @@ int32_t probation_find_failing(const struct core *core, int32_t first);
 bool probation_holds(const struct core *core, const struct service *service,
                      struct rule_trace *trace, struct decision *decision);
 
+/* Its agent is about to start it with the active definition, so the monitor cannot be mistaken.
+ * Returns whether that has given a check its power. */
+bool probation_note_start(struct core *core, int32_t member);
+
 #endif

@@ -119,6 +119,16 @@ static enum state judge_spread(const struct core *core, int32_t service)
     return is_whole ? STATE_OK : STATE_WARNING;
 }
 
+/* The checks of a standby pass as well. */
+static bool has_lost_role(const struct core *core, const struct service *s)
+{
+    bool was_ended = core_member_more(core, core_member(core, s->active))->unconfirmed_stop_ms != 0;
+    if (ledger_is_moving(s) && ledger_progress(s) != GOAL_SET)
+        return false;
+    return probe_has_lost_role(core, s->active) || role_lease_has_expired(core, s->active) ||
+           (ledger_is_moving(s) && was_ended);
+}
+
 enum state service_state_judge(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -127,10 +137,7 @@ enum state service_state_judge(const struct core *core, int32_t service)
         return judge_spread(core, service);
     if (s->active == NONE)
         return is_unexplored(core, service) ? STATE_UNKNOWN : STATE_CRITICAL;
-    if (core->rules >= RULES_PLANNER &&
-        (ledger_has_failed_start(s) ||
-         (!ledger_is_moving(s) &&
-          (probe_has_lost_role(core, s->active) || role_lease_has_expired(core, s->active)))))
+    if (core->rules >= RULES_PLANNER && (ledger_has_failed_start(s) || has_lost_role(core, s)))
         return STATE_CRITICAL;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (s->run == RUN_EVERYWHERE && election_member_state(core, i) == STATE_CRITICAL)

@@ -100,6 +100,16 @@ static void ask_siblings(const struct core *core, const struct check *check,
 
 /* How many answers a doubt needs hangs on the verdict that it contradicts, so that a new one may
  * not be the last word: else it would come whenever somebody looks at it again. */
+/* Single checks show whether an instance runs since a boot, whatever its verdict is. */
+static void note_sign_of_life(struct core *core, const struct check *check)
+{
+    const struct member *m = core_member(core, check->target);
+    if (core_service(core, m->service)->is_tied &&
+        (ledger_instance_of(core, check->target)->booted_ms != 0 ||
+         (check->is_monitor && !m->has_worked)))
+        stale_tied(core);
+}
+
 static void refresh_check(struct core *core, int32_t i, struct effects *effects)
 {
     struct check *check = core_check(core, i);
@@ -127,6 +137,8 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     if (check->verdict != before || check->is_urgent != was_urgent) {
         verdict_touch(effects, (uint32_t)i);
         check->since_ms = core->at_ms;
+        if (check->scope == SCOPE_MEMBER && core->rules >= RULES_PLANNER)
+            note_sign_of_life(core, check);
         if (before == STATE_CRITICAL || check->verdict == STATE_CRITICAL ||
             (check->told == STATE_CRITICAL && check->is_known)) /* It recovered during a restart. */
             ask_siblings(core, check, effects);
@@ -303,9 +315,10 @@ static void report_member(const struct core *core, int32_t i, struct effects *ef
 void verdict_note_run(struct core *core, int32_t i, bool has_failed)
 {
     struct member *member = core_member(core, i);
+    int64_t failed_ms = has_failed ? core->at_ms : 0;
     if (core->rules >= RULES_EVIDENCE && core_service(core, member->service)->run == RUN_ACTIVE &&
-        member->checks != NONE && ledger_instance_of(core, i)->has_failed != has_failed)
-        core_change_member(core, member)->instance.has_failed = has_failed;
+        member->checks != NONE && ledger_instance_of(core, i)->failed_ms != failed_ms)
+        core_change_member(core, member)->instance.failed_ms = failed_ms;
 }
 
 static void refresh_member(struct core *core, int32_t i, struct effects *effects)
@@ -336,7 +349,7 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
 }
 
 /* The first and the last good place of a service decide about its members on failing nodes. */
-static void refresh_with_peers(struct core *core, int32_t member, struct effects *effects)
+void verdict_refresh_member(struct core *core, int32_t member, struct effects *effects)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     refresh_member(core, member, effects);
@@ -353,7 +366,7 @@ static void refresh_members_of(struct core *core, int32_t node, struct effects *
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)
-        refresh_with_peers(core, i, effects);
+        verdict_refresh_member(core, i, effects);
 }
 
 /* ---------------------------------------------------------------- the whole */
@@ -369,7 +382,7 @@ static void refresh_target(struct core *core, const struct check *check, struct 
         if (core_node_of(core, check->target)->is_silent ||
             election_is_followed(core, core_service(core, service)))
             stale_service(core, service);
-        refresh_with_peers(core, check->target, effects);
+        verdict_refresh_member(core, check->target, effects);
     } else if (refresh_node(core, check->target, effects)) {
         refresh_members_of(core, check->target, effects);
     }

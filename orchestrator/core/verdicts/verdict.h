@@ -13,6 +13,7 @@ void verdict_report(struct core *core, int32_t check, const char *answer, struct
 
 /* Bring every verdict up to date, if all are stale. */
 void verdict_refresh(struct core *core, struct effects *effects);
+void verdict_refresh_member(struct core *core, int32_t member, struct effects *effects);
 
 /* Call this when a login to the node has begun to work or to fail; see health_is_silent. */
 void verdict_refresh_silence(struct core *core, int32_t node, struct effects *effects);

@@ -156,6 +156,7 @@ static void fill_rules(const Ephor__Check *from, struct check *to)
     to->asks_holder = from->kind == EPHOR__CHECK_KIND__HOLDER;
     to->is_ping = from->kind == EPHOR__CHECK_KIND__TALK && strcmp(from->type, "icmp") == 0;
     to->is_of_host = is_of_host(from);
+    to->is_monitor = from->kind == EPHOR__CHECK_KIND__NODE_AGENT;
     to->has_thresholds = has_thresholds(from);
     fill_requests(from, to);
     to->covers_host = strcmp(from->type, "host") == 0;

@@ -1,0 +1,253 @@
+/* Is all there that a service requires for its start? A passing check is not enough: it may be from
+ * before a boot, a failed stop or a long time without a leader. While Ephor is about to learn more,
+ * or to start the requirement, the service waits; otherwise it gives up its goal. */
+#include "orchestrator/core/plan/order.h"
+
+#include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/activity.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/plan/need.h"
+#include "orchestrator/core/recovery/fence.h"
+#include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/address_loss.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/pause.h"
+#include "orchestrator/core/rules/tie_walk.h"
+#include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/verdict.h"
+
+enum supply { SUPPLY_THERE, SUPPLY_COMING, SUPPLY_LACKING };
+
+static bool can_follow(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    int32_t place = order_place_of_group(core, service);
+    bool is_asked =
+        ledger_was_moved_by(core_service(core, dependency_head(core, service)), RULE_OPERATOR);
+    return place != NONE && place != s->active && !ledger_has_failed_stop(s) &&
+           (is_asked || pause_of(core, service) == NULL) && core_is_fit(core, place, NULL);
+}
+
+static bool has_lost_role(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct replication *r = replication_of(core, service);
+    return probe_has_lost_role(core, member) || role_lease_has_expired(core, member) ||
+           replication_is_read_only(core, service) ||
+           (r != NULL && ledger_has_failed_stop(core_service(core, service)) &&
+            replication_replica(core, r, member)->position.role == POSITION_STANDBY);
+}
+
+/* The checks of a lost node may pass for a whole interval after that. */
+static bool has_lost_address(const struct core *core, int32_t member, struct decision *d)
+{
+    int32_t service = core_member(core, member)->service;
+    return core_service(core, service)->active == member &&
+           address_loss_is_certain(core, service, NULL, d);
+}
+
+/* Checks that were asked to run at once have reported a failure by then. */
+enum { RECHECK_MS = 2000 };
+
+bool order_awaits_recheck(const struct core *core, const struct service *s, struct decision *d)
+{
+    int64_t age_ms = core->at_ms - core_service_more(core, s)->moved_ms;
+    if (!s->has_users || !ledger_has_failed_stop(s) || s->active == NONE || age_ms >= RETURN_MS)
+        return false;
+    int32_t i = core_member(core, s->active)->checks;
+    while (i != NONE && age_ms >= RECHECK_MS && !core_is_doubted(core, i))
+        i = core_check(core, i)->next;
+    if (i != NONE)
+        rule_wake(d, core->at_ms + RECHECK_MS - age_ms % RECHECK_MS);
+    return i != NONE;
+}
+
+/* After a long time without a leader, the controllers have withdrawn their old results by then. */
+enum { GREETING_MS = 300 };
+
+/* Returns when a member counts as running although nothing has shown that since a boot, or 0. */
+static int64_t proven_from_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    int64_t booted_ms = ledger_instance_of(core, member)->booted_ms;
+    bool is_proven = probe_of(core, member)->monitor == MONITOR_AGENT ||
+                     replication_of(core, m->service) != NULL;
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        is_proven |= !core_check(core, i)->is_of_host && core_check(core, i)->since_ms >= booted_ms;
+    return booted_ms == 0 || (is_proven && m->verdict != STATE_UNKNOWN) ? 0
+                                                                        : booted_ms + JUDGED_MAX_MS;
+}
+
+/* A node that was away may have booted, so results from before its return prove nothing. A monitor
+ * that has lost its result with the node may need a whole interval for the next one. */
+static int64_t trusted_from_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    bool is_adopted = ledger_was_moved_by(s, RULE_IN_PLACE) && node->former_boot == 0;
+    const struct replication *r = replication_of(core, m->service);
+    if (!m->is_known || (m->verdict == STATE_UNKNOWN && core->at_ms < core->leads_ms + PLACING_MS))
+        return core->leads_ms + PLACING_MS;
+    int64_t back_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
+    if (r != NULL && r->seen_ms < back_ms &&
+        core->at_ms < back_ms + r->interval_ms + r->position_timeout_ms &&
+        r->promoted_ms < back_ms) /* It may have come back as a standby. */
+        return back_ms + r->interval_ms + r->position_timeout_ms;
+    if (proven_from_ms(core, member) != 0)
+        return proven_from_ms(core, member);
+    if (m->since_ms < core->leads_ms && core->at_ms < core->leads_ms + GREETING_MS &&
+        core->gaps.count > 0 &&
+        age_may_exceed(core->gaps.list[core->gaps.count - 1].length, RETURN_MS))
+        return core->leads_ms + GREETING_MS;
+    if (is_adopted || s->since_ms >= node->reach_since_ms)
+        return 0;
+    if (m->verdict == STATE_UNKNOWN)
+        return node->reach_since_ms + JUDGED_MAX_MS;
+    return m->since_ms >= node->reach_since_ms ? 0 : node->reach_since_ms + RETURN_MS;
+}
+
+static enum supply judge_member(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct member_more *more = core_member_more(core, m);
+    const struct node *node = core_node(core, m->node);
+    bool is_in_doubt = (m->verdict == STATE_UNKNOWN && !health_has_passing_check(core, m)) ||
+                       ledger_has_failed_stop(core_service(core, m->service));
+    if (more->instance.is_halted && !ledger_is_busy(m))
+        return m->rule == RULE_ORDERED || m->rule == RULE_BUSY ? SUPPLY_COMING : SUPPLY_LACKING;
+    if (ledger_is_busy(m) && (ledger_running(m) != COMMAND_CONFIRM || more->is_restart_doubtful ||
+                              m->verdict == STATE_CRITICAL))
+        return SUPPLY_COMING;
+    if (m->verdict == STATE_CRITICAL || (m->verdict == STATE_UNKNOWN && m->was_down) ||
+        node_is_off(node) || node_is_being_fenced(node) ||
+        (is_in_doubt && node_is_unreachable(node)) || has_lost_role(core, member) ||
+        has_lost_address(core, member, d))
+        return SUPPLY_LACKING;
+    if (order_awaits_recheck(core, core_service(core, m->service), d))
+        return SUPPLY_COMING;
+    if (more->probe.has_booted)
+        return probe_is_awaited(core, member) ? SUPPLY_COMING : SUPPLY_LACKING;
+    if (core->at_ms >= trusted_from_ms(core, member))
+        return SUPPLY_THERE;
+    rule_wake(d, trusted_from_ms(core, member));
+    return SUPPLY_COMING;
+}
+
+static enum supply judge_spread(const struct core *core, const struct service *s,
+                                struct decision *d)
+{
+    uint32_t proven = 0;
+    if (!order_has_enough(core, s, NONE))
+        return activity_is_open(core, s) ? SUPPLY_COMING : SUPPLY_LACKING;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct node *node = core_node_of(core, i);
+        int64_t from_ms =
+            node_is_unreachable(node) ? node->reach_since_ms + RETURN_MS : proven_from_ms(core, i);
+        proven += from_ms <= core->at_ms && core_member(core, i)->verdict <= STATE_WARNING;
+        if (from_ms > core->at_ms)
+            rule_wake(d, from_ms);
+    }
+    return proven >= dependency_count_needed(core, s) ? SUPPLY_THERE : SUPPLY_COMING;
+}
+
+static enum supply judge_supply(const struct core *core, int32_t service, struct decision *d)
+{
+    const struct service *s = core_service(core, service);
+    if (s->is_stopped)
+        return SUPPLY_LACKING;
+    if (s->is_spread)
+        return judge_spread(core, s, d);
+    if (ledger_is_moving(s) ||
+        (dependency_head(core, service) != service && can_follow(core, service)))
+        return SUPPLY_COMING;
+    return s->active == NONE ? SUPPLY_LACKING : judge_member(core, s->active, d);
+}
+
+/* No start of Ephor vouches for such an instance, so only its checks can. */
+static enum supply judge_local(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    return m->verdict == STATE_UNKNOWN && !m->is_known ? SUPPLY_COMING
+                                                       : judge_member(core, member, d);
+}
+
+/* Within a group, a required service is of no use on another node. */
+static struct missing find_missing(const struct core *core, int32_t service, int32_t node,
+                                   bool needs_group, struct decision *d)
+{
+    struct missing missing = {.service = NONE};
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        int32_t local =
+            core_service(core, i)->is_stopped ? NEEDS_WHOLE : need_of(core, service, i, node);
+        if (local == NEEDS_ANY)
+            continue;
+        enum supply supply = local != NONE ? judge_local(core, local, d) : judge_supply(core, i, d);
+        if (supply == SUPPLY_THERE && needs_group && local == NONE &&
+            !core_service(core, service)->is_clone &&
+            dependency_head(core, i) == dependency_head(core, service) &&
+            !dependency_is_on(core, i, node))
+            supply = SUPPLY_LACKING;
+        if (supply == SUPPLY_LACKING)
+            return (struct missing){i, false};
+        if (supply == SUPPLY_COMING && missing.service == NONE)
+            missing = (struct missing){i, true};
+    }
+    return missing;
+}
+
+struct missing order_find_missing(const struct core *core, int32_t service, int32_t node,
+                                  struct decision *d)
+{
+    return find_missing(core, service, node, node != NONE, d);
+}
+
+struct missing order_find_missing_without_group(const struct core *core, int32_t service,
+                                                int32_t node, struct decision *d)
+{
+    return find_missing(core, service, node, false, d);
+}
+
+void order_explain_missing(const struct core *core, int32_t missing, enum rule rule,
+                           struct rule_trace *trace, struct decision *d)
+{
+    const struct service *s = core_service(core, missing);
+    rule_decide(d, trace, rule, "it requires %s, which %s", service_name(s),
+                order_find_restarted(core, s) != NONE ? _("is being restarted")
+                : s->active == NONE && !s->is_spread  ? _("has no active member")
+                                                      : _("does not work yet"));
+}
+
+/* `after` is only a preference, so nothing waits for a service that is stuck. */
+static bool is_about_to_start(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct decision unused = {.wake_ms = NEVER_MS};
+    struct missing missing = order_find_missing(core, service, NONE, &unused);
+    int32_t head = dependency_head(core, service);
+    if (ledger_is_moving(s))
+        return fence_awaited(core, service) == NONE;
+    if (s->is_spread || s->active != NONE ||
+        (missing.service != NONE && !missing.is_coming &&
+         !is_about_to_start(core, missing.service)))
+        return false;
+    if (head != service)
+        return can_follow(core, service) || is_about_to_start(core, head);
+    int32_t best = fit_best(core, service, NONE);
+    return best != NONE &&
+           (s->rule == RULE_NONE || s->rule == RULE_WAITING || s->rule == RULE_BUSY ||
+            s->rule == RULE_ORDERED || s->rule == RULE_NOT_GATHERED);
+}
+
+int32_t order_find_earlier(const struct core *core, int32_t service)
+{
+    for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;)
+        if (is_about_to_start(core, i))
+            return i;
+    return NONE;
+}
