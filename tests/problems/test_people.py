@@ -104,6 +104,33 @@ def test_a_pager_rings_for_each_step_and_all_incidents_close(office):
     claim([page.split()[0] for page in office.pages] == ["[WARNING]", "[CRITICAL]"], str(office.pages))
 
 
+def follow_a_worse_problem(office, setting):
+    """Returns the kinds of the messages about h1, and the number of their incidents."""
+    def posts():
+        return [post for post in office.posts if post["items"][0]["object"] == "h1"]
+    office.begin(office.webhook(more=setting))
+    for state in 1, 2:
+        office.submit("h1", state)
+        office.expect("h1 is notified", lambda count=state: len(posts()) == count)
+    office.ctl("ack", "h1")
+    if setting:
+        office.expect("both incidents are acknowledged", lambda: len(posts()) == 4)
+    office.submit("h1", 0)
+    office.expect("the last incident ends", lambda: [post for post in posts()[2:] if post["kind"] == "recovery"
+                                                     and post["incident"] == posts()[1]["incident"]])
+    return [post["kind"] for post in posts()], len({post["incident"] for post in posts()})
+
+
+def test_a_program_gets_one_incident_with_one_recovery(office):
+    received = follow_a_worse_problem(office, "")
+    claim(received == (["problem", "problem", "recovery"], 1), str(received))
+
+
+def test_a_program_can_be_a_pager(office):
+    received = follow_a_worse_problem(office, "pager = true;")
+    claim(received == (["problem"] * 2 + ["acknowledgement"] * 2 + ["recovery"] * 2, 2), str(received))
+
+
 def test_alertmanager_passes_on_only_true_ends(office):
     if not needs.have("prometheus-alertmanager"):
         return

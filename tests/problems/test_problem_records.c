@@ -8,6 +8,7 @@ static void begin(void)
 {
     on_call_policy()->receivers[0]->kind = EPHOR__RECEIVER_KIND__WEBHOOK;
     on_call_policy()->receivers[0]->url = TEXT("http://127.0.0.1:1/");
+    on_call_policy()->receivers[0]->pager = true;
     on_call_policy()->services[0]->observed = true;
     on_call_policy()->services[0]->flaps_max = 4;
     on_call_policy()->services[0]->flaps_window_ms = 600000;
@@ -61,6 +62,28 @@ TEST(a_worse_problem_rings_again_and_both_incidents_close)
     replace_notifier();
     set_disk(STATE_OK, LONG_S);
     ck_assert_int_eq(pager.open_count, 0);
+    ck_assert_int_eq(boss.recoveries, 1);
+}
+
+/* Programs were written for the messages of 0.4.0, and may alarm on every kind but a recovery. */
+TEST(a_program_gets_one_incident_and_no_acknowledgement, .rows = 4)
+{
+    static char *command[] = {TEXT("/bin/true"), TEXT("$SERVICEPROBLEMID$")};
+    static const char *const templates[] = {"", "generic", "/etc/ephor/own.json", ""};
+    Ephor__Policy *policy = on_call_policy();
+    policy->receivers[1]->kind =
+        _i < 3 ? EPHOR__RECEIVER_KIND__WEBHOOK : EPHOR__RECEIVER_KIND__COMMAND;
+    policy->receivers[1]->template_ = TEXT(templates[_i]);
+    policy->receivers[1]->command = command;
+    policy->receivers[1]->n_command = 2;
+    play_policy(&play);
+    set_disk(STATE_WARNING, LONG_S);
+    set_disk(STATE_CRITICAL, LONG_S);
+    acknowledge("n1");
+    set_disk(STATE_OK, LONG_S);
+    ck_assert_int_eq(boss.problems, 2);
+    ck_assert_int_eq(boss.acknowledgements, _i == 2); /* Its delivery asks the template. */
+    ck_assert_int_eq(boss.pages, 1);
     ck_assert_int_eq(boss.recoveries, 1);
 }
 
@@ -174,6 +197,7 @@ TEST(an_unconfirmed_incident_is_closed_and_its_key_is_not_reused, .rows = 2)
 
 TEST(an_acknowledgement_reaches_each_incident_of_its_problem)
 {
+    play.feed.machine.policy->receivers[1]->kind = EPHOR__RECEIVER_KIND__EMAIL;
     set_disk(STATE_WARNING, LONG_S);
     set_disk(STATE_CRITICAL, LONG_S);
     acknowledge("n1");

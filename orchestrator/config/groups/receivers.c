@@ -19,8 +19,8 @@ static const struct way { /* by enum Ephor__ReceiverKind */
     const char *settings[6];
 } ways[] = {
     {"to", {"to", "from", "server"}},
-    {"url", {"url", "template"}},
-    {"command", {"command", "to"}},
+    {"url", {"url", "template", "pager"}},
+    {"command", {"command", "to", "pager"}},
     {"url", {"url"}},
 };
 
@@ -60,6 +60,11 @@ static void check_way(struct conf_issues *issues, struct conf_value *receiver,
             conf_warn(issues, value, "has no effect with type \"%s\"",
                       conf_setting_text(scope, "type"));
     }
+    const struct conf_value *pager = conf_value_child(receiver, "pager");
+    if (pager != NULL && conf_setting_bool(scope, "pager") &&
+        !is_among(ways[kind].settings, "pager"))
+        conf_warn(issues, pager, "has no effect with type \"%s\"",
+                  conf_setting_text(scope, "type"));
 }
 
 static void check_address(struct conf_issues *issues, struct conf_value *to)

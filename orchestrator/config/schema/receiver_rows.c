@@ -54,6 +54,10 @@ const struct conf_row conf_receiver_rows[] = {
     BOOL("receivers.*.moves", .fallback = "false", FIELD(Receiver, moves),
          .help = "If true, the receiver is also notified when a service has moved to another "
                  "node."),
+    BOOL("receivers.*.pager", .fallback = "false", FIELD(Receiver, pager),
+         .help = "If true, a webhook or command also gets acknowledgements, a new incident when a "
+                 "problem becomes worse, and a recovery for each incident. The template "
+                 "\"pagerduty\" implies it."),
     DURATION("receivers.*.repeat", 0, 7 * DAY,
              .help = "Interval of reminders while a problem lasts. 0s: none. The default is 4h, "
                      "but 1m for an Alertmanager, because it forgets alerts that are not "

@@ -61,7 +61,6 @@ struct notice { /* one message to one receiver */
     uint32_t item_total;  /* with those left out */
     uint32_t ended_total; /* of these: they are over, and come last */
     bool has_improved;    /* Its problems last, but are no longer critical or have fewer items. */
-    bool is_of_former;    /* It is a copy for an earlier incident of its problem. */
     uint32_t open_total;  /* all problems of its receiver */
     struct notice_past past;
 };

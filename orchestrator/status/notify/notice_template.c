@@ -343,8 +343,6 @@ int notice_template_fill(const struct template *template, const struct notice *n
 
 bool notice_template_wants(const struct template *template, const struct notice *notice)
 {
-    if (notice->is_of_former && strstr(template->text, "{{incident") == NULL)
-        return false;
     return notice->kind != NOTICE_ACKNOWLEDGEMENT ||
            strstr(template->text, "acknowledgement}}") != NULL;
 }

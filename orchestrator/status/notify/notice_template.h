@@ -36,7 +36,7 @@ const char *notice_template_shipped(const char *name);
 const char *notice_template_names(void);
 
 /* A user's template was written for the kinds that existed then, so it gets acknowledgements only
- * if it names them. One that has no use for incidents needs no copies of a recovery. */
+ * if it names them. */
 bool notice_template_wants(const struct template *template, const struct notice *notice);
 
 #endif

@@ -428,9 +428,8 @@ static void report_cut_off(struct notifier *n, const struct view *view)
         uint32_t open = courier->cut_off_incidents;
         if (courier->failures == 0) /* A repetition keeps its key. */
             courier->cut_off_sent_ms = now_mono_ms();
-        bool opens = open == 0 || (notify_deduplicates(receiver) && open < CUT_OFF_INCIDENTS_MAX);
+        bool opens = open == 0 || (notify_is_pager(receiver) && open < CUT_OFF_INCIDENTS_MAX);
         courier->sent_incidents = view == NULL ? open - 1 : open + opens;
-        notice.is_of_former = view == NULL && open > 1;
         notice_sign(&notice,
                     notice_hash(n, n->feed->controller_name,
                                 view == NULL ? open - 1 : courier->sent_incidents - 1),

@@ -91,7 +91,7 @@ void notify_choose_incident(const struct look *look)
 {
     struct notify_due *due = look->due;
     const struct notify_problem *first = &look->problems[due->items[0]];
-    bool may_reassign = due->has_records && notify_deduplicates(look->receiver);
+    bool may_reassign = due->has_records && notify_is_pager(look->receiver);
     uint64_t incident = find_incident(look, due->items[0], may_reassign);
     for (uint32_t k = 1; k < due->count && incident != 0; k++) {
         const struct notify_problem *other = &look->problems[due->items[k]];

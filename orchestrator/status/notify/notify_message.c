@@ -445,7 +445,6 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
     notice->item_total = m->due->count;
     notice->ended_total = m->due->ended;
     notice->has_improved = m->due->has_improved;
-    notice->is_of_former = m->due->is_of_former;
     notice->item_count = 0;
     for (uint32_t i = 0; i < m->due->count && notice->item_count < NOTICE_ITEMS_MAX; i++)
         if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)

@@ -60,7 +60,7 @@ static bool leaves_handled_warning(const struct look *look, const struct notifie
            told->state == STATE_CRITICAL && !told->is_acknowledged &&
            notify_is_handled(look->receiver, problem) &&
            problem->quiet_wall_ms < told->critical_wall_ms &&
-           (told->first_wall_ms == told->critical_wall_ms || notify_deduplicates(look->receiver));
+           (told->first_wall_ms == told->critical_wall_ms || notify_is_pager(look->receiver));
 }
 
 /* Rule 9: returns from when on it is over for this receiver; NEVER also if it has no record. */
@@ -219,7 +219,7 @@ static bool gather_acknowledged(struct look *look, uint64_t incident)
         is_complete &= notify_is_handled(look->receiver, &look->problems[i]) ||
                        notify_is_mute(&look->problems[i]);
     }
-    if (!is_complete && notify_deduplicates(look->receiver))
+    if (!is_complete && notify_is_pager(look->receiver))
         look->due->count = 0;
     return look->due->count > 0;
 }
@@ -239,11 +239,20 @@ static void prefer_former(struct look *look)
     }
 }
 
-/* Rule 12. Alertmanager has silences of its own. */
+/* A program may alarm on every kind but a recovery, and Alertmanager has silences of its own. A
+ * template of the user decides at the delivery (notice_template_wants). */
+static bool takes_acknowledgements(const Ephor__Receiver *r)
+{
+    bool has_template = r->kind == EPHOR__RECEIVER_KIND__WEBHOOK && r->template_[0] != '\0' &&
+                        strcmp(r->template_, "generic") != 0;
+    return r->kind == EPHOR__RECEIVER_KIND__EMAIL || has_template || notify_is_pager(r);
+}
+
+/* Rule 12. */
 static bool find_acknowledgement(struct look *look)
 {
     uint64_t seen[SEEN_MAX] = {0};
-    if (!look->due->has_records || look->receiver->kind == EPHOR__RECEIVER_KIND__ALERTMANAGER)
+    if (!look->due->has_records || !takes_acknowledgements(look->receiver))
         return false;
     for (uint32_t i = look_skip(look, 0); i < look->count; i = look_skip(look, i + 1)) {
         uint64_t incident = is_newly_acknowledged(look, i) ? look_known(look, i)->incident : 0;

@@ -12,18 +12,12 @@
 
 enum { UNKNOWN_MS = 300000 }; /* what was critical may still be, while there are no results */
 
-/* Nagios keeps its problem ID while a problem lasts, and so its scripts get one recovery. */
-bool notify_deduplicates(const Ephor__Receiver *receiver)
+/* Other programs rely on one incident and one recovery for a problem, as Nagios has them. */
+bool notify_is_pager(const Ephor__Receiver *receiver)
 {
-    const char *template = receiver->template_;
-    if (receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK)
-        return template[0] == '\0' || strcmp(template, "generic") == 0 ||
-               strcmp(template, "pagerduty") == 0 || strchr(template, '/') != NULL;
-    for (size_t i = 0; receiver->kind == EPHOR__RECEIVER_KIND__COMMAND && i < receiver->n_command;
-         i++)
-        if (strstr(receiver->command[i], "PROBLEMID") || strstr(receiver->command[i], "INCIDENT"))
-            return true;
-    return false;
+    return receiver->kind == EPHOR__RECEIVER_KIND__WEBHOOK
+               ? receiver->pager || strcmp(receiver->template_, "pagerduty") == 0
+               : receiver->pager && receiver->kind == EPHOR__RECEIVER_KIND__COMMAND;
 }
 
 /* Rule 7: the first moment from now on at which it may be told. */
@@ -254,7 +248,7 @@ enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_pr
         bool was_acknowledged =
             told->is_acknowledged || problem->course.unacked_wall_ms > told->last_wall_ms;
         *due_ms = resumed_ms;
-        return was_acknowledged && notify_deduplicates(receiver) ? NEWS_NEW : NEWS_REMINDER;
+        return was_acknowledged && notify_is_pager(receiver) ? NEWS_NEW : NEWS_REMINDER;
     }
     if (receiver->repeat_ms == 0 ||
         ((problem->rests || problem->is_notified_once) &&

@@ -25,7 +25,7 @@
  *  10  in a new incident, unless it belongs to an event of which the receiver knows
  *      (notify_incidents.c)
  *  11  not in its first seconds if it is about discovered nodes, whose source is read again then
- *  12  when it is acknowledged, if the receiver was told of it
+ *  12  when it is acknowledged, if the receiver was notified of it and takes that kind
  * A receiver with a longer `after` is an escalation: it hears of what nobody has acknowledged. */
 #ifndef STATUS_NOTIFY_RULES_H
 #define STATUS_NOTIFY_RULES_H
@@ -93,7 +93,7 @@ struct notify_due {
     uint64_t first_number;
     bool has_records;  /* The caller says whether the log has RULES_PROBLEMS. */
     bool reassigns;    /* Problems that the receiver knows leave their incidents for this one. */
-    bool is_of_former; /* See struct notice. */
+    bool is_of_former; /* It is a copy for an earlier incident of its problem. */
     uint32_t count;
     uint32_t ended;       /* the last so many of them are over, for this receiver */
     bool has_improved;    /* See struct notice. */
@@ -127,8 +127,8 @@ int64_t notify_state_since_ms(const struct notify_problem *problem);
 /* The end of its chain of causes; itself if it has none. */
 const struct notify_problem *notify_root(const struct notify_problem *problem);
 
-/* May it ignore a message whose incident it already has? */
-bool notify_deduplicates(const Ephor__Receiver *receiver);
+/* Does it ring only for an incident that is not open, and close each one by its key? */
+bool notify_is_pager(const Ephor__Receiver *receiver);
 
 bool notify_selects_ephor(const Ephor__Receiver *receiver);
 
