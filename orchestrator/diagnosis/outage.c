@@ -29,10 +29,11 @@ int64_t outage_failed_ms(const struct core *core, int32_t i)
     return check == NONE ? NEVER_MS : core_check(core, check)->since_ms;
 }
 
-/* A snapshot does not say when the node went down, but when its checks failed. */
+/* A snapshot does not say when the node went down, but when its checks and its logins failed. */
 static int64_t guess_down_ms(const struct core *core, int32_t node)
 {
-    int64_t newest_ms = 0;
+    const struct node *n = core_node(core, node);
+    int64_t newest_ms = node_is_unreachable(n) ? n->reach_since_ms : 0;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct check *check = core_check(core, i);
         if (check->verdict != STATE_OK && onset_of_check(core, check) > newest_ms)

@@ -23,9 +23,10 @@ enum { SEEDS = 3000 };
 enum { SHOWN_MAX = 20 };
 
 /* Each of these has found a bug that one seed in thousands shows. */
-static const uint64_t rare_seeds[] = {12324, 12600, 18335,   102407,  155128,  164636, 925,
-                                      2297,  4210,  2768,    15087,   15560,   16338,  37910,
-                                      41747, 43157, 1018012, 1131374, 1168911, 1207688};
+static const uint64_t rare_seeds[] = {12324, 12600, 18335,   102407,  155128,  164636,  925,
+                                      2297,  4210,  2768,    15087,   15560,   16338,   37910,
+                                      41747, 43157, 1018012, 1131374, 1168911, 1207688, 5230,
+                                      9362,  10717, 7009289, 7029903, 7030076};
 
 void site_trace(const struct site *site, const char *fmt, ...)
 {

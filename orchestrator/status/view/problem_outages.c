@@ -130,8 +130,10 @@ int32_t links_explain_by_node(const struct links *l, int32_t node, struct sympto
 
 /* ---------------------------------------------------------------- services */
 
-/* A recovery, or a start or restart that has failed, is as good as a new result. */
-static bool was_seen_since(const struct core *core, int32_t service, int64_t since_ms)
+/* A start or restart that has failed is as good as a new result. So is a recovery, but not for a
+ * standby or another check that was failing before it. */
+static bool was_seen_since(const struct core *core, int32_t service, struct symptom symptom,
+                           int64_t since_ms)
 {
     const struct service *s = core_service(core, service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -141,7 +143,14 @@ static bool was_seen_since(const struct core *core, int32_t service, int64_t sin
             (more->tries > 0 && more->restarts.at_ms[0] >= since_ms && !ledger_is_busy(m)))
             return true;
     }
-    return s->back_ms > since_ms;
+    return s->back_ms > since_ms && (symptom.check == NONE || symptom.since_ms >= s->back_ms);
+}
+
+/* A node that boots refuses connections, which does not show that the service has crashed. */
+static bool is_booting(const struct links *l, struct symptom symptom)
+{
+    int32_t node = survey_node(l->core, core_check(l->core, symptom.check));
+    return node != NONE && !view_is_down(l->core, node) && node_explains(l, node, symptom);
 }
 
 int32_t links_explain_by_dependency(const struct links *l, int32_t service, struct symptom symptom)
@@ -151,13 +160,14 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
         const struct service *other = core_service(l->core, ties[t].other);
         if (ties[t].kind == DEPENDENCY_AFTER || ties[t].kind == DEPENDENCY_APART ||
-            shared_cause_is_unrelated(l->core, service, ties[t], symptom.check))
+            (shared_cause_is_unrelated(l->core, service, ties[t], symptom.check) &&
+             !is_booting(l, symptom)))
             continue;
         bool is_down = view_service_fails(l->core, ties[t].other);
         if (is_down && !is_older(symptom, onset_of_service(l->core, other)))
             return l->service[ties[t].other];
         if (!is_down && awaits_check(l, symptom, other->back_ms) &&
-            !was_seen_since(l->core, service, other->back_ms))
+            !was_seen_since(l->core, service, symptom, other->back_ms))
             about.service = ties[t].other;
     }
     if (about.service == NONE)

@@ -313,12 +313,30 @@ static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
         view_diagnose_check(view, tally_worst(view->core, vip->checks), diagnosis);
 }
 
+/* A verdict lags behind the results, of which the newest may only warn of a certificate. */
+static bool has_only_warnings(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    int32_t worst = tally_worst(core, m->checks);
+    struct diagnosis diagnosis;
+    diagnose_member(core, member, &diagnosis);
+    if (m->verdict == STATE_WARNING || worst == NONE || diagnosis.kind != DIAGNOSIS_CERTIFICATE)
+        return m->verdict == STATE_WARNING;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, core_check(core, worst), seat);
+        if (o->is_known && o->cause == CAUSE_CERTIFICATE &&
+            (o->attempts > 0 ? o->suspect : o->state) == STATE_CRITICAL)
+            return false;
+    }
+    return true;
+}
+
 static void diagnose_parts(const struct view *view, int32_t service, struct diagnosis *diagnosis)
 {
     const struct service *s = core_service(view->core, service);
     int32_t member = view_failing_member(view->core, service);
     int32_t lost = view_lost_vip(view->core, service);
-    bool only_warns = member == NONE || core_member(view->core, member)->verdict == STATE_WARNING;
+    bool only_warns = member == NONE || has_only_warnings(view->core, member);
     if (lost != NONE && only_warns &&
         view->core->at_ms >= vip_expiry_ms(view->core, core_vip(view->core, lost)))
         diagnose_lost_vip(view, core_vip(view->core, lost), diagnosis);
