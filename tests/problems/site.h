@@ -55,7 +55,7 @@ struct operations {
 };
 
 struct site_outage {              /* of a service, as its clients see it */
-    int64_t since_s;              /* 0: It is usable. */
+    int64_t since_s;              /* 0: It is usable, and its checks have found that. */
     int64_t usable_s, unusable_s; /* when it last was so */
     int64_t excused_s;            /* when people last had a reason not to hear of it */
 };
@@ -83,6 +83,7 @@ struct site_node {
     enum reach reach;    /* as it was reported */
     int64_t ssh_since_s; /* when SSH began or ceased to work */
     bool ssh_works;
+    bool was_powerless; /* It has lost power, and could not be reached since. */
 };
 
 struct incident {
@@ -141,6 +142,7 @@ void site_play(struct site *site);
 bool site_has_fault(const struct site *site, enum fault_kind kind, int32_t target);
 bool site_is_behind(const struct site *site, int32_t node, int32_t parent); /* or it is that one */
 bool site_is_reachable(const struct site *site, int32_t node);
+bool site_runs(const struct site *site, int32_t service); /* whatever its dependency does */
 bool site_is_usable(const struct site *site, int32_t service);
 
 void site_check_view(struct site *site, const struct view *view);

@@ -51,13 +51,34 @@ static void check_outage(struct site *site, int32_t i, const struct site_outage 
                    site->service[i].name, (long long)outage->since_s);
 }
 
+/* Do most checkers find that the active member works? Ephor can know no more than they do. */
+static bool passes_checks(const struct site *site, int32_t service)
+{
+    int32_t active = core_service(site->feed->machine.core, service)->active;
+    for (size_t i = 0; i < site->policy.n_checks; i++) {
+        uint32_t failing = 0;
+        for (uint32_t seat = 0; seat < site->seats; seat++)
+            failing += !site->probes[i].jobs[seat].opinion.is_known ||
+                       site->probes[i].jobs[seat].opinion.state == STATE_CRITICAL;
+        if (site->probes[i].member == active && site->probes[i].probe == PROBE_HTTP &&
+            2 * failing > site->seats)
+            return false;
+    }
+    return true;
+}
+
+/* A repair that falls between two checks does not begin another outage. Likewise, a service counts
+ * as repaired if its dependency has failed again since its last check. */
 void site_check_heard(struct site *site)
 {
     for (int32_t i = 0; i < (int32_t)site->policy.n_services && site->now_s > AFTER_S; i++) {
         struct site_outage *outage = &site->outages[i];
         bool is_usable = site_is_usable(site, i);
         *(is_usable ? &outage->usable_s : &outage->unusable_s) = site->now_s;
-        if (is_usable || outage->since_s == 0)
+        bool seems_well = site_runs(site, i) && passes_checks(site, i);
+        if (seems_well)
+            outage->usable_s = site->now_s;
+        if (is_usable ? seems_well : outage->since_s == 0)
             outage->since_s = is_usable ? 0 : site->now_s;
         if (is_planned(site, i) || site->now_s == site->operations.rename_s)
             outage->excused_s = site->now_s;

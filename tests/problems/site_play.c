@@ -77,15 +77,20 @@ static bool has_dependency(const struct site *site, int32_t service)
            site_is_usable(site, (int32_t)site->tie[service].other);
 }
 
-bool site_is_usable(const struct site *site, int32_t service)
+bool site_runs(const struct site *site, int32_t service)
 {
     const struct core *core = site->feed->machine.core;
     const struct service *s = core_service(core, service);
-    if (s->active == NONE || !is_running(site, s->active) || !has_dependency(site, service) ||
+    if (s->active == NONE || !is_running(site, s->active) ||
         !site_is_reachable(site, core_member(core, s->active)->node))
         return false;
     const struct vip *vip = s->vips == NONE ? NULL : core_vip(core, s->vips);
     return vip == NULL || (vip->phase == VIP_HELD && site->has_expired[s->vips] != vip->order);
+}
+
+bool site_is_usable(const struct site *site, int32_t service)
+{
+    return site_runs(site, service) && has_dependency(site, service);
 }
 
 struct answer {
@@ -286,6 +291,8 @@ static void keep_sessions(struct site *site)
 {
     for (int32_t i = 0; i < (int32_t)site->policy.n_nodes; i++) {
         struct site_node *host = &site->hosts[i];
+        host->was_powerless = site_has_fault(site, FAULT_POWER, i) ||
+                              (host->was_powerless && !site_is_reachable(site, i));
         if (site->now_s == site->changed_s && host->ssh_works != has_ssh(site, i)) {
             host->ssh_works = !host->ssh_works;
             host->ssh_since_s = site->now_s;

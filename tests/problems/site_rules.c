@@ -81,7 +81,8 @@ static bool needs_node(const struct site *site, int32_t service, int32_t node)
            needs_node(site, (int32_t)site->tie[service].other, node);
 }
 
-/* A node with checks over SSH alone cannot be told from a dead one while that port is blocked. */
+/* A node with checks over SSH alone cannot be told from a dead one while that port is blocked.
+ * Nor can a repair be seen behind a switch that has failed in the meantime. */
 static void check_root(struct site *site, const struct finding *f, const struct finding *root,
                        const char *name)
 {
@@ -91,8 +92,7 @@ static void check_root(struct site *site, const struct finding *f, const struct 
             site_break(site, "EXPLAINED", "%s follows from a service", name);
         return;
     }
-    bool is_at_fault = site_has_fault(site, FAULT_POWER, node) ||
-                       site_has_fault(site, FAULT_DISK, node) ||
+    bool is_at_fault = site->hosts[node].was_powerless || site_has_fault(site, FAULT_DISK, node) ||
                        (site_is_reachable(site, node) && !site->hosts[node].ssh_works);
     bool is_related = f->about.service != NONE ? needs_node(site, f->about.service, node)
                       : f->about.node != NONE  ? site_is_behind(site, f->about.node, node)
