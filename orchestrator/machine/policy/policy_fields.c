@@ -434,6 +434,33 @@ Ephor__Policy *policy_unpack(const ProtobufCBinaryData *policy, struct arena *ar
     return NULL;
 }
 
+static int64_t detection_ms(const struct policy_part *check)
+{
+    enum { INTERVAL = 6, TIMEOUT = 7, RETRY = 8, FALL = 9, HOURS = 33 };
+    const ProtobufCBinaryData *fields = &check->whole;
+    if (check->kind == EPHOR__CHECK_KIND__PASSIVE || field_count(fields, HOURS) > 0)
+        return INT64_MAX;
+    int64_t interval_ms = (uint32_t)field_value(fields, INTERVAL);
+    int64_t retry_ms = (uint32_t)field_value(fields, RETRY);
+    int64_t attempt_ms =
+        (uint32_t)field_value(fields, TIMEOUT) + (retry_ms > 0 ? retry_ms : interval_ms);
+    return interval_ms + (uint16_t)field_value(fields, FALL) * attempt_ms;
+}
+
+int64_t *policy_detection_times_ms(const ProtobufCBinaryData *policy, size_t count)
+{
+    struct part_walk walk = part_walk(policy, POLICY_CHECKS);
+    struct policy_part check;
+    const uint8_t *previous = NULL;
+    int64_t *times_ms = calloc(count + 1, sizeof(*times_ms));
+    for (size_t i = 0; times_ms != NULL && i < count && part_next(&walk, &check); i++) {
+        times_ms[i] =
+            i > 0 && check.whole.data == previous ? times_ms[i - 1] : detection_ms(&check);
+        previous = check.whole.data;
+    }
+    return times_ms;
+}
+
 enum { PLACES_EACH = 16 }; /* services; those between are counted from there */
 
 uint32_t *policy_service_places(const ProtobufCBinaryData *policy)

@@ -105,6 +105,10 @@ Ephor__Check **policy_take_checks(const ProtobufCBinaryData *policy,
                                   bool (*is_wanted)(Ephor__CheckKind kind), size_t *count);
 void policy_free_checks(Ephor__Check **checks, size_t count); /* NULL is fine */
 
+/* Returns for each of `count` checks the time within which it confirms a failure, or INT64_MAX if
+ * it is passive or has hours. The caller frees the array. NULL: out of memory. */
+int64_t *policy_detection_times_ms(const ProtobufCBinaryData *policy, size_t count);
+
 /* The policy without what there is most of: services, members and checks. NULL: it cannot be read.
  */
 struct policy_counts {

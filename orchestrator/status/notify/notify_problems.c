@@ -58,7 +58,8 @@ static bool is_explained_by(const struct view *view, int32_t other, int64_t sinc
 }
 
 /* The service that is down and on which this one hangs, or NONE. When that is well again, answers
- * of before say nothing: it goes on to be the cause until this one was found to be bad since. */
+ * of before say nothing: it goes on to be the cause until this one was found to be bad since.
+ * A planned outage is reported to no receiver, so it covers only its consequences (handling.c). */
 static int32_t cause_of(const struct view *view, int32_t service, int32_t check,
                         int64_t since_wall_ms, const struct observed *newest)
 {
@@ -69,6 +70,7 @@ static int32_t cause_of(const struct view *view, int32_t service, int32_t check,
         bool is_over = newest == NULL || changed_ms <= since_wall_ms ||
                        (newest->started_wall_ms > changed_ms && newest->state != STATE_OK);
         if (ties[t].kind == DEPENDENCY_INHIBITED_BY &&
+            (view->is_planned == NULL || !view->is_planned[ties[t].other]) &&
             !shared_cause_is_unrelated(view->core, service, ties[t], check) &&
             (view_service_fails(view->core, ties[t].other)
                  ? is_explained_by(view, ties[t].other, since_wall_ms)

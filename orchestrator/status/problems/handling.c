@@ -3,7 +3,9 @@
  * another check or item that begins to fail later. */
 #include "orchestrator/core/verdicts/check_news.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/status/fleet/tolerance.h"
 #include "orchestrator/status/problems/course.h"
 
@@ -168,9 +170,37 @@ static bool outlasts_nodes(const struct view *view, const struct finding *f)
     return finding_is_service_outage(f) && object_has_standby(view->core, &f->about);
 }
 
+static bool is_inhibited_by(const struct core *core, int32_t service, int32_t other)
+{
+    const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
+    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
+        if (ties[t].kind == DEPENDENCY_INHIBITED_BY && ties[t].other == other)
+            return true;
+    return false;
+}
+
+/* A check that has passed during the planned outage shows that its service can do without the other
+ * one. The times are found when they are first needed. */
+static bool has_outlasted_cause(const struct view *view, const struct finding *f,
+                                int64_t **detection_ms)
+{
+    enum { SAME_EVENT_MS = 30000 };
+    const struct core *core = view->core;
+    const struct finding *cause = &view->findings[f->cause];
+    if (f->check == NONE || f->about.service == NONE || !finding_is_service_outage(cause) ||
+        !is_inhibited_by(core, f->about.service, cause->about.service))
+        return false;
+    int64_t lag_ms =
+        onset_of_check(core, core_check(core, f->check)) - cause->down_ms - SAME_EVENT_MS;
+    const ProtobufCBinaryData policy = machine_policy_bytes(&view->feed->machine);
+    if (lag_ms > 0 && *detection_ms == NULL)
+        *detection_ms = policy_detection_times_ms(&policy, core->shape.checks);
+    return *detection_ms != NULL && lag_ms > (*detection_ms)[f->check];
+}
+
 /* The downtime or maintenance of it, or of one of its causes. */
 static enum quiet find_planned(const struct view *view, const struct finding *f,
-                               const struct silence **silence)
+                               const struct silence **silence, int64_t **detection_ms)
 {
     bool ignores_nodes = false;
     for (const struct finding *first = f;; f = &view->findings[f->cause]) {
@@ -184,7 +214,8 @@ static enum quiet find_planned(const struct view *view, const struct finding *f,
             return QUIET_NOT;
         }
         ignores_nodes |= outlasts_nodes(view, f);
-        if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE)
+        if (quiet != QUIET_NOT || f->cause == NONE || f->link == LINK_ALIKE ||
+            has_outlasted_cause(view, f, detection_ms))
             return quiet;
     }
 }
@@ -194,7 +225,9 @@ static void judge_all(struct view *view)
     const struct notifications *notifications = &view->feed->machine.notifications;
     const struct silence **own = calloc(view->problem_total + 1, sizeof(const struct silence *));
     char name[ID_SIZE];
-    view->has_failed |= own == NULL;
+    int64_t *detection_ms = NULL;
+    view->is_planned = calloc(view->core->shape.services + 1, sizeof(bool));
+    view->has_failed |= own == NULL || view->is_planned == NULL;
     for (uint32_t i = 0; own != NULL && i < view->problem_total; i++) {
         struct finding *f = &view->findings[i];
         own[i] = find_own_ack(view, f);
@@ -206,7 +239,9 @@ static void judge_all(struct view *view)
         struct finding *f = &view->findings[i];
         if (object_cannot_be_silenced(view->core, &f->about))
             continue;
-        f->quiet = find_planned(view, f, &f->silence);
+        f->quiet = find_planned(view, f, &f->silence, &detection_ms);
+        if (f->kind == FINDING_SERVICE && view->is_planned != NULL)
+            view->is_planned[f->about.service] = f->quiet != QUIET_NOT;
         if (f->quiet != QUIET_NOT || (f->silence = find_ack(view, own, i)) == NULL)
             continue;
         f->quiet = QUIET_ACKNOWLEDGED;
@@ -216,6 +251,7 @@ static void judge_all(struct view *view)
             f->is_new_since_ack && !is_new_since(view, f, f->silence, is_inherited, false);
     }
     free(own);
+    free(detection_ms);
 }
 
 /* The consequences of what is new are new, too. Other teams may only hear of those. */

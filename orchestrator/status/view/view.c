@@ -190,6 +190,8 @@ void view_close(struct view *view)
     free(view->notes);
     free(view->member_check);
     free(view->next_check);
+    free(view->is_planned);
+    view->is_planned = NULL;
     view->problems = view->notes = NULL;
     view->findings = NULL;
     view->member_check = view->next_check = view->order = NULL;

@@ -53,6 +53,7 @@ struct view {
     struct diagnosis unkept; /* It takes the diagnosis of a note that was not kept. */
     int32_t *member_check;   /* Each member has its first check here, or NONE. */
     int32_t *next_check;     /* It links the checks of a member. */
+    bool *is_planned; /* It says of each service whether its problem is planned, or is NULL. */
 };
 
 /* Returns 0 or ERR_NOMEM. */
