@@ -179,6 +179,26 @@ static struct outward look_outward(const struct connectivity *connectivity,
     return outward;
 }
 
+/* Without canaries, nodes that go on answering stand in for them. That is remembered until a
+ * further node falls silent, because the log forgets the opinions when this controller sees again.
+ */
+static bool is_witnessed(struct connectivity *connectivity,
+                         const struct connectivity_around *around, const struct outward *outward,
+                         bool is_in_doubt)
+{
+    if (outward->silent_nodes > connectivity->silent_nodes) {
+        connectivity->silenced_ms = around->now_ms;
+        connectivity->is_witnessed = false;
+    }
+    connectivity->silent_nodes = outward->silent_nodes;
+    if (!is_in_doubt || outward->canaries > 0 || around->has_witnesses == NULL)
+        return false;
+    if (!connectivity->is_witnessed)
+        connectivity->is_witnessed =
+            around->has_witnesses(around->witness_data, around->now_ms - connectivity->silenced_ms);
+    return connectivity->is_witnessed;
+}
+
 bool connectivity_judge(struct connectivity *connectivity, const struct connectivity_around *around,
                         char reason[TEXT_SIZE])
 {
@@ -190,12 +210,18 @@ bool connectivity_judge(struct connectivity *connectivity, const struct connecti
         return false;
     }
     struct outward outward = look_outward(connectivity, around);
-    return isolation_can_see(&outward, reason) &&
-           (around->lone_leader == NULL ||
-            isolation_can_lead(&outward, around->lone_leader, reason));
+    bool can_see = isolation_can_see(&outward, reason);
+    if (is_witnessed(connectivity, around, &outward, !can_see)) {
+        can_see = true;
+        reason[0] = '\0';
+    }
+    return can_see && (around->lone_leader == NULL ||
+                       isolation_can_lead(&outward, around->lone_leader, reason));
 }
 
 void connectivity_close(struct connectivity *connectivity)
 {
+    free(connectivity->detection_ms);
+    connectivity->detection_ms = NULL;
     forget_answers(connectivity);
 }

@@ -21,6 +21,11 @@ struct connectivity {
     bool is_online;          /* A canary answers, or the checker has reported that it has none. */
     bool had_checkers;       /* all of them were there once */
     int64_t standby_ms;      /* when a lone leader last saw another voter in the engine; 0: never */
+    uint32_t silent_nodes;   /* as of the last judgement */
+    int64_t silenced_ms;     /* when that number last grew */
+    bool is_witnessed;       /* Other nodes have answered since. */
+    uint64_t detection_index; /* of the policy that the next field belongs to */
+    int64_t *detection_ms;    /* policy_detection_times_ms; NULL until it is needed */
 };
 
 struct connectivity_view { /* of the policy in force */
@@ -51,6 +56,10 @@ struct connectivity_around {
     /* Is the node discovered and only monitored, as pods are? This may be NULL. */
     bool (*is_only_listed)(const void *data, uint32_t node);
     const void *data;
+    /* Do other nodes pass checks that would have failed within this time? This may be NULL. */
+    bool (*has_witnesses)(void *witness_data, int64_t silent_ms);
+    void *witness_data;
+    int64_t now_ms;
 };
 
 /* Do the checks of this node say that it has stopped answering? */

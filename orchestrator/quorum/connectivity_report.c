@@ -1,11 +1,16 @@
 #include "orchestrator/quorum/connectivity_report.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/survey.h"
+#include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/discovery/discovery.h"
+#include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/quorum.h"
+
+#include <stdlib.h>
 
 enum { STANDBY_MS = 5000 }; /* a controller whose disk stalls for a moment is not dead */
 
@@ -70,6 +75,45 @@ static bool is_only_listed(const void *data, uint32_t node)
     return n != NULL && n->is_discovered && n->is_seen_only;
 }
 
+/* Has this controller's own check got a good answer from its target over the network? */
+static bool is_answered(const struct quorum *q, int32_t i)
+{
+    const struct core *core = q->machine.core;
+    const struct check *check = core_check(core, i);
+    const struct opinion *opinion = core_opinion(core, check, q->seat);
+    struct assignment assignment;
+    return (check->is_ping || check->is_request) && check->scope != SCOPE_VIP &&
+           opinion->is_known && opinion->state == STATE_OK && opinion->attempts == 0 &&
+           core_runs_check(core, i, q->seat, &assignment);
+}
+
+/* A single node may be this machine, unless that is known to be another one. Checks get twice their
+ * time, because they wait for each other when all of them time out. */
+static bool has_witnesses(void *data, int64_t silent_ms)
+{
+    struct quorum *q = data;
+    struct connectivity *connectivity = &q->connectivity;
+    const struct core *core = q->machine.core;
+    if (connectivity->detection_ms == NULL || connectivity->detection_index != core->policy_index) {
+        const ProtobufCBinaryData policy = machine_policy_bytes(&q->machine);
+        free(connectivity->detection_ms);
+        connectivity->detection_ms = policy_detection_times_ms(&policy, core->shape.checks);
+        connectivity->detection_index = core->policy_index;
+    }
+    int32_t own = connectivity_report_find_own_node(q), first = NONE;
+    for (int32_t i = 0; connectivity->detection_ms != NULL && i < core_check_count(core); i++) {
+        if (silent_ms / 2 <= connectivity->detection_ms[i] || !is_answered(q, i))
+            continue;
+        int32_t node = survey_node(core, core_check(core, i));
+        if (node == own)
+            continue;
+        if (own != NONE || (first != NONE && node != first))
+            return true;
+        first = node;
+    }
+    return false;
+}
+
 /* Level-triggered, too. */
 void connectivity_report(struct quorum *q)
 {
@@ -78,7 +122,10 @@ void connectivity_report(struct quorum *q)
     struct connectivity_around around = {.has_checkers = has_checkers(q),
                                          .is_absent = is_absent,
                                          .is_only_listed = is_only_listed,
-                                         .data = &q->machine};
+                                         .data = &q->machine,
+                                         .has_witnesses = has_witnesses,
+                                         .witness_data = q,
+                                         .now_ms = now_mono_ms()};
     if (q->machine.core == NULL || q->is_connectivity_proposed || q->leader == 0)
         return;
     cluster_count_peers(q, &around.peers, &around.peers_up);

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """What a person receives from a real ephord: through a real Alertmanager with the grouping of Debian's package, and
 through a pager that follows PagerDuty's documented deduplication. Run it from the build directory."""
+import contextlib
 import http.server
 import json
 import os
+import socket
 import sys
 import threading
 import time
@@ -194,6 +196,30 @@ def test_an_outage_is_told_after_a_pause_that_the_receiver_asked_for(office):
     office.refusal = None
     claim(refused[1] - refused[0] >= 12, "the pause was not kept")
     office.expect("the outage is told", lambda: office.said("may not have arrived"))
+
+
+def test_a_lone_controller_believes_an_outage_while_other_hosts_answer(office):
+    """A listener whose queue is full answers no connection, as a dead host does."""
+    with contextlib.ExitStack() as sockets:
+        port = free_port()
+        servers = [sockets.enter_context(socket.create_server((f"127.0.0.{n}", port), backlog=4096))
+                   for n in range(2, 6)]
+        nodes = "".join(f'n{n} : {{ address = "127.0.0.{n}"; transport = "none"; }};' for n in range(2, 6))
+        probe = f'type = "tcp"; port = {port}; interval = "1s"; timeout = "1s"; fall = 1;'
+        office.configure(f"""nodes : {{ {nodes} }};
+            checks : {{ port : {{ {probe} }};
+                       other : {{ {probe} scope = "node"; nodes = [ "n4", "n5" ]; failover = false; }}; }};
+            services : {{ web : {{ members = ( {{ node = "n2"; }}, {{ node = "n3"; }} );
+                                 checks = [ "port" ]; }}; }};""")
+        office.start()
+        office.expect("all checks pass",
+                      lambda: {check["state"] for check in office.view("status")["checks"]} == {"ok"})
+        for server in servers[:2]:
+            socket.create_connection(server.getsockname()).close()
+            server.listen(0)
+        wait_for("the controller doubts itself", lambda: "nothing confirms" in office.ctl("journal"))
+        wait_for("web is down", lambda: office.view("status")["services"][0]["state"] == "critical" and
+                 "nothing confirms" not in str(office.view("status")["problems"]))
 
 
 def test_a_missing_result_is_reported_although_the_controller_keeps_restarting(office):
