@@ -24,6 +24,7 @@ libbase_a_SOURCES = \
 	orchestrator/base/secret_file.c orchestrator/base/secret_file.h \
 	orchestrator/base/selector.c orchestrator/base/selector.h \
 	orchestrator/base/shorten.c orchestrator/base/shorten.h \
+	orchestrator/base/sorted.h \
 	orchestrator/base/snappy.c orchestrator/base/snappy.h \
 	orchestrator/base/name.c orchestrator/base/name.h \
 	orchestrator/base/zone.c orchestrator/base/zone.h \

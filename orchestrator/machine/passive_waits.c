@@ -1,6 +1,7 @@
 #include "orchestrator/machine/passive_waits.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/sorted.h"
 #include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
@@ -14,33 +15,27 @@ void passive_waits_close(struct passive_waits *waits)
     *waits = (struct passive_waits){.list = NULL};
 }
 
-/* Returns the place that the check has, or would have. */
-static size_t find_place(const struct passive_waits *waits, const char *check, bool *is_found)
+static int by_check(const void *check, const void *wait)
 {
-    size_t low = 0, high = waits->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcmp(waits->list[middle]->check, check) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    *is_found = low < waits->count && strcmp(waits->list[low]->check, check) == 0;
-    return low;
+    return strcmp(check, (*(Ephor__PassiveWait *const *)wait)->check);
+}
+
+static bool find_place(const struct passive_waits *waits, const char *check, size_t *place)
+{
+    return sorted_find(check, (const void *)waits->list, waits->count, sizeof(Ephor__PassiveWait *),
+                       by_check, place);
 }
 
 int64_t passive_waits_find(const struct passive_waits *waits, const char *check)
 {
-    bool is_found;
-    size_t i = find_place(waits, check, &is_found);
-    return is_found ? waits->list[i]->since_wall_ms : 0;
+    size_t i;
+    return find_place(waits, check, &i) ? waits->list[i]->since_wall_ms : 0;
 }
 
 static void store(struct passive_waits *waits, const Ephor__PassiveWait *change)
 {
-    bool is_found;
-    size_t i = find_place(waits, change->check, &is_found);
-    if (is_found) {
+    size_t i;
+    if (find_place(waits, change->check, &i)) {
         waits->list[i]->since_wall_ms = change->since_wall_ms;
         return;
     }

@@ -1,6 +1,7 @@
 #include "orchestrator/machine/problem_records.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/sorted.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/proto/message_copy.h"
@@ -16,25 +17,22 @@ void problem_records_close(struct problem_records *records)
     *records = (struct problem_records){.list = NULL};
 }
 
-/* Returns the place that the key has, or would have. */
-static uint32_t find_place(const struct problem_records *records, const char *key)
+static int by_key(const void *key, const void *record)
 {
-    uint32_t low = 0, high = records->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (strcmp(records->list[middle]->key, key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return strcmp(key, (*(Ephor__ProblemRecord *const *)record)->key);
+}
+
+static bool find_place(const struct problem_records *records, const char *key, size_t *place)
+{
+    return sorted_find(key, (const void *)records->list, records->count,
+                       sizeof(Ephor__ProblemRecord *), by_key, place);
 }
 
 const Ephor__ProblemRecord *problem_records_find(const struct problem_records *records,
                                                  const char *key)
 {
-    uint32_t i = find_place(records, key);
-    return i < records->count && strcmp(records->list[i]->key, key) == 0 ? records->list[i] : NULL;
+    size_t i;
+    return find_place(records, key, &i) ? records->list[i] : NULL;
 }
 
 static bool has_valid_times(const Ephor__ProblemCourse *c)
@@ -89,9 +87,10 @@ static void journal_end(const Ephor__ProblemRecord *record, struct effects *effe
 static void store(struct problem_records *records, const Ephor__ProblemRecord *record,
                   struct effects *effects)
 {
-    uint32_t i = find_place(records, record->key);
+    size_t i;
+    bool is_known = find_place(records, record->key, &i);
     Ephor__ProblemRecord **place = &records->list[i];
-    if (i < records->count && strcmp((*place)->key, record->key) == 0) {
+    if (is_known) {
         if ((*place)->course->state != STATE_OK)
             journal_end(record, effects);
         ephor__problem_record__free_unpacked(*place, NULL);

@@ -1,5 +1,6 @@
 #include "orchestrator/sys/net/known_names.h"
 
+#include "orchestrator/base/sorted.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
 
@@ -67,25 +68,21 @@ bool name_list_next(const char **list, char address[NAME_ADDRESS_SIZE])
 
 /* ---------------------------------------------------------------- the table */
 
-static size_t place_of(const struct known_names *names, const char *host)
+static int by_host(const void *host, const void *name)
 {
-    size_t low = 0, high = names->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcasecmp(names->list[middle]->host, host) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return strcasecmp(host, (*(struct known_name *const *)name)->host);
+}
+
+static bool find_place(const struct known_names *names, const char *host, size_t *place)
+{
+    return sorted_find(host, (const void *)names->list, names->count, sizeof(struct known_name *),
+                       by_host, place);
 }
 
 static struct known_name *find(const struct known_names *names, const char *host)
 {
-    if (names == NULL)
-        return NULL;
-    size_t i = place_of(names, host);
-    return i < names->count && strcasecmp(names->list[i]->host, host) == 0 ? names->list[i] : NULL;
+    size_t i;
+    return names != NULL && find_place(names, host, &i) ? names->list[i] : NULL;
 }
 
 static const char *addresses_of(const struct known_name *name)
@@ -115,9 +112,11 @@ static struct known_name *find_or_add(struct known_names *names, const char *hos
 {
     if (names == NULL || !is_host_name(host))
         return NULL;
-    struct known_name *name = find(names, host);
-    if (name != NULL || names->count == KNOWN_NAMES_MAX)
-        return name;
+    size_t i;
+    if (find_place(names, host, &i))
+        return names->list[i];
+    if (names->count == KNOWN_NAMES_MAX)
+        return NULL;
     if (names->count == names->capacity) {
         size_t capacity = 2 * names->capacity + 8;
         struct known_name **list = realloc(names->list, capacity * sizeof(struct known_name *));
@@ -126,8 +125,8 @@ static struct known_name *find_or_add(struct known_names *names, const char *hos
         names->list = list;
         names->capacity = capacity;
     }
-    size_t size = strlen(host) + 1, i = place_of(names, host);
-    name = calloc(1, sizeof(*name) + size);
+    size_t size = strlen(host) + 1;
+    struct known_name *name = calloc(1, sizeof(*name) + size);
     if (name == NULL)
         return NULL;
     memcpy(name->host, host, size);
