@@ -82,7 +82,8 @@ static inline uint32_t look_skip(const struct look *look, uint32_t i)
     return next == NULL ? look->count : (uint32_t)(next - flags);
 }
 
-/* Says what is owed of a problem that lasts, and when: NEVER if time alone changes nothing. */
+/* Returns which message is pending about a problem that lasts. It is due at `due_ms`, which is
+ * NEVER if time alone changes nothing. */
 enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_problem *told,
                        const struct notify_problem *problem, int64_t now_ms, int64_t *due_ms);
 

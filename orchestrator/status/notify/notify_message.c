@@ -542,7 +542,7 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
 }
 
 /* A partial recovery only mentions what lasts. If that is handled or has become worse, its news is
- * still owed. */
+ * still pending. */
 static bool is_only_mentioned(const struct notify_message *m, uint32_t i)
 {
     const struct notify_problem *problem = problem_at(m, i);

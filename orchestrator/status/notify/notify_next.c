@@ -327,8 +327,9 @@ static int by_importance(const void *a, const void *b, void *data)
     return (place[0] > place[1]) - (place[0] < place[1]);
 }
 
-/* Alertmanager knows nothing but what it is sent. So what does not fit into this message is owed in
- * the next one, and what is over, which comes last, is to fit: else it fires on. */
+/* Alertmanager knows nothing but what it is sent. Problems that do not fit into this message follow
+ * in the next one. Those that are over come last but have to fit, or their alerts would go on
+ * firing. */
 static void cut(struct notify_due *due)
 {
     if (due->count <= NOTICE_ITEMS_MAX)
