@@ -15,6 +15,7 @@
 #include "orchestrator/machine/policy/changed_checks.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_patch.h"
+#include "orchestrator/machine/renames.h"
 #include "orchestrator/machine/retired_nodes.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -468,7 +469,7 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
     }
     if (!is_same) {
         parking_store(machine, s->core);
-        problem_records_note_renames(&machine->problems, machine->core, s->core);
+        machine->has_renamed = renames_follow(machine, s->core, effects);
     }
     struct label_change labels;
     label_downtimes_prepare(&labels, machine, s->core);

@@ -9,7 +9,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/notifications.c orchestrator/machine/notifications.h \
 	orchestrator/machine/notifications_quiet.c orchestrator/machine/notifications_incidents.c \
 	orchestrator/machine/problem_records.c orchestrator/machine/problem_records.h \
-	orchestrator/machine/problem_renames.c \
+	orchestrator/machine/renames.c orchestrator/machine/renames.h \
 	orchestrator/machine/passive_waits.c orchestrator/machine/passive_waits.h \
 	orchestrator/machine/notifications_snapshot.c orchestrator/machine/notifications_told.c \
 	orchestrator/machine/weak_points.c orchestrator/machine/weak_points.h \

@@ -63,6 +63,7 @@ struct machine {
     struct registry registry; /* who observes */
     struct problem_records problems;
     struct passive_waits passive_waits;
+    bool has_renamed; /* It is about the last file that was adopted; not in snapshots. */
     struct notifications notifications; /* who was told of what */
     struct rolling rolling;             /* rolling maintenance */
     uint64_t index, term;               /* of the last entry applied */

@@ -60,10 +60,6 @@ void problem_records_store(struct problem_records *records,
                            const struct notifications *notifications, const Ephor__Notification *m,
                            int64_t wall_ms, struct effects *effects);
 
-/* Runs before `old` is replaced, and notes the new names of services and nodes with problems. */
-void problem_records_note_renames(struct problem_records *records, const struct core *old,
-                                  const struct core *next);
-
 /* Returns false, and leaves the records empty, if those of the snapshot are invalid. */
 bool problem_records_restore(struct problem_records *records, const Ephor__Snapshot *snapshot);
 

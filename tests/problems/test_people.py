@@ -169,6 +169,25 @@ def test_a_removed_or_renamed_host_is_not_called_ok(office):
     claim("is now monitored as other" in office.ctl("journal"), "the journal does not say why it ended")
 
 
+def test_a_renamed_host_keeps_its_result_and_its_silences(office):
+    def handled():
+        return {p["object"]: (p["acknowledged"], p["downtime"]) for p in office.view("status")["problems"]
+                if p["state"] == "critical"}
+    office.begin(office.webhook(), hosts=(("h1", 1), ("h2", 2), ("h3", 3)))
+    for host in "h1", "h2", "h3":
+        office.submit(host, 2, f"{host} has no backup")
+        office.expect("it is notified", lambda host=host: office.said(f"{host} has no backup"))
+    office.ctl("ack", "h1")
+    office.ctl("downtime", "h2", "--for", "1h")
+    before = handled()
+    office.describe(office.webhook(), hosts=(("g1", 1), ("g2", 2), ("g3", 3)))
+    office.ctl("config", "apply", "--yes")
+    office.expect("the failure is reported under its new name", lambda: office.said("g3 job: h3 has no backup"))
+    office.expect("the others have their results", lambda: len(handled()) == 3)
+    claim(handled() == {"g" + host[1]: quiet for host, quiet in before.items()}, f"{before}, {handled()}")
+    claim(not office.said("g1 job") and not office.said("g2 job"), str(office.posts))
+
+
 def test_a_removed_check_closes_its_problem_and_a_new_receiver_has_new_keys(office):
     office.begin(office.pager())
     office.submit("h1", 2)

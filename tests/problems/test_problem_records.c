@@ -243,6 +243,44 @@ TEST(a_problem_that_outlasts_a_downtime_is_reported_again, .rows = 2)
     ck_assert_int_eq(pager.pages, 1 + _i); /* An acknowledged incident would wake no one. */
 }
 
+static void rename_web(void)
+{
+    Ephor__Policy *policy = on_call_policy();
+    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
+    uint8_t bytes[4096];
+    policy->services[0]->name = TEXT("shop");
+    policy->checks[WEB_ON_N1]->id = TEXT("shop/n1/http");
+    policy->checks[WEB_ON_N2]->id = TEXT("shop/n2/http");
+    ck_assert_uint_lt(ephor__policy__get_packed_size(policy), sizeof(bytes));
+    adopted.policy = (ProtobufCBinaryData){ephor__policy__pack(policy, bytes), bytes};
+    adopted.digest = TEXT("renamed");
+    play_fact(&play, FACT_OF(POLICY, policy, &adopted));
+    ck_assert_int_eq(core_find_service(played_core(), "shop"), 0);
+}
+
+TEST(a_renamed_service_keeps_its_silence, .rows = 3)
+{
+    set_web(STATE_CRITICAL, NOTIFIED_S);
+    if (_i < 2)
+        ck_assert(ask_silence((Ephor__SilenceKind)_i, "web", 3600000));
+    pass_seconds(NOTIFIED_S);
+    rename_web();
+    pass_seconds(2);
+    set_web(STATE_CRITICAL, LONG_S);
+    ck_assert_int_eq(pager.problems, 1 + (_i == 2));
+    ck_assert_int_eq(pager.open_count, _i == 2);
+}
+
+TEST(a_renamed_check_keeps_its_wait)
+{
+    Ephor__PassiveWait wait = EPHOR__PASSIVE_WAIT__INIT, *list = &wait;
+    wait.check = TEXT("web/n2/http");
+    wait.since_wall_ms = 5000;
+    passive_waits_store(&play.feed.machine.passive_waits, played_core(), &list, 1);
+    rename_web();
+    ck_assert_int_eq(passive_waits_find(&play.feed.machine.passive_waits, "shop/n2/http"), 5000);
+}
+
 TEST(a_steady_problem_writes_nothing)
 {
     set_disk(STATE_WARNING, 1);
