@@ -169,6 +169,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/heartbeat.c orchestrator/status/notify/heartbeat.h \
 	orchestrator/status/notify/mail_message.c orchestrator/status/notify/mail_message.h \
 	orchestrator/status/notify/nagios_macros.c orchestrator/status/notify/nagios_macros.h \
+	orchestrator/status/notify/notice_output.c orchestrator/status/notify/notice_output.h \
 	orchestrator/status/notify/notice_identity.c orchestrator/status/notify/notice_identity.h \
 	orchestrator/status/notify/notice_template.c orchestrator/status/notify/notice_template.h \
 	orchestrator/status/notify/notice_text.c orchestrator/status/notify/notice_text.h \

@@ -31,7 +31,7 @@ const int64_t results_duration_ms[RESULTS_DURATION_BUCKETS] = {1,    5,    25,  
 /* What an http check or check_ping say fits into the first two, which are mapped. The others are
  * read and written by system calls: address spaces of 32 bits have no room for them. Few results
  * need a tail, which is kept apart so that three rests share a page. */
-enum { BODY_SIZE = 40, MORE_SIZE = 216, REST_SIZE = 1352, TAIL_SIZE = 8192 };
+enum { BODY_SIZE = 40, MORE_SIZE = 216, REST_SIZE = 1352, TAIL_SIZE = 16384 };
 
 enum { BLOCK_ENTRIES = 1024, BLOCKS = RESULTS_SLOTS_MAX / BLOCK_ENTRIES * 2 + 16 };
 enum { ENTRIES = BLOCKS * BLOCK_ENTRIES, PAGE = 4096 };
@@ -318,7 +318,7 @@ uint32_t results_put(struct results *results, uint32_t entry, uint32_t check,
     PRE(check < RESULTS_SLOTS_MAX);
     static const struct trouble none;
     struct trouble trouble = trouble_of(result);
-    struct body body; /* An initializer would clear 10 kB for every result. */
+    struct body body; /* An initializer would clear 18 kB for every result. */
     body.size = 0;
     if (entry == 0)
         entry = take_entry(results);

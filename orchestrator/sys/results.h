@@ -14,8 +14,8 @@
 
 enum {
     RESULTS_SLOTS_MAX = 1 << 18, /* checks: 50,000 services with five each */
-    RESULTS_OUTPUT_SIZE = 1024,
-    RESULTS_PERFDATA_SIZE = 8192, /* Nagios accepts as much. */
+    RESULTS_OUTPUT_SIZE = 8192,  /* Nagios accepts as much. */
+    RESULTS_PERFDATA_SIZE = 8192,
     RESULTS_CHECKERS_MAX = 8,
     RESULTS_LATENESS_BUCKETS = 8, /* upper bounds in results_lateness_ms, the last one infinite */
     RESULTS_DURATION_BUCKETS = 9, /* likewise, in results_duration_ms */

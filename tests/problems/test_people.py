@@ -61,13 +61,13 @@ class Office(Daemon):
     def pager(self):
         return self.webhook("pager", f'template = "pagerduty"; secret = "{self.write("token", "token=0123456789")}";')
 
-    def describe(self, receiver, hosts=(("h1", 1), ("h2", 2)), fresh="0s"):
+    def describe(self, receiver, hosts=(("h1", 1), ("h2", 2)), fresh="0s", name="r"):
         """The receiver selects the hosts, but a busy machine still warns it of the controller's lag."""
-        nodes = "".join(f'{name} : {{ address = "127.0.0.{n}"; transport = "none"; }};' for name, n in hosts)
+        nodes = "".join(f'{host} : {{ address = "127.0.0.{n}"; transport = "none"; }};' for host, n in hosts)
         self.configure(f"""nodes : {{ {nodes} }};
             checks : {{ job : {{ type = "passive"; scope = "node"; apply = [ "*" ]; failover = false; interval = "1s";
                                 fresh = "{fresh}"; stale_state = "critical"; }}; }};
-            receivers : {{ r : {{ {receiver} {AT_ONCE} select = [ "*" ]; }};
+            receivers : {{ {name} : {{ {receiver} {AT_ONCE} select = [ "*" ]; }};
                           own : {{ type = "command"; command = [ "/bin/true" ]; select = [ "ephor=itself" ]; }}; }};""")
 
     def begin(self, receiver, **options):
@@ -167,6 +167,27 @@ def test_a_removed_or_renamed_host_is_not_called_ok(office):
     office.expect("both are closed", lambda: office.said("is no longer monitored") and office.said("as other"))
     claim(not office.said("ok again"), str(office.posts))
     claim("is now monitored as other" in office.ctl("journal"), "the journal does not say why it ended")
+
+
+def test_a_message_has_the_output_of_each_problem_and_marks_a_cut(office):
+    """A template gets the text of an e-mail. A new receiver gets all problems in one message."""
+    hosts = [(f"h{n}", n) for n in range(1, 15)]
+    template = office.write("own.json",
+                            '{"details": "{{details}}", "items": [{{#items}}"{{output}}"{{,}}{{/items}}]}', 0o644)
+    office.begin('type = "command"; command = [ "/bin/true" ];', hosts=hosts)
+    for host, _ in hosts:
+        office.submit(host, 2, "counts\\n" + f"{'x' * 99}\\n" * 70 + f"end of {host}.")
+    office.expect("all fail",
+                  lambda: sum(p["state"] == "critical" for p in office.view("status")["problems"]) >= len(hosts))
+    office.describe(office.webhook(more=f'template = "{template}";'), hosts=hosts, name="new")
+    office.ctl("config", "apply", "--yes")
+    office.expect("they are notified", lambda: office.posts)
+    details, outputs = office.posts[0]["details"], [output for output in office.posts[0]["items"] if output]
+    whole = [output for output in outputs if "end of" in output]
+    claim(len(outputs) == len(hosts) == details.count("Output:"), details)
+    claim(len(whole) >= 3 and all(output.rpartition("\n")[2] in details for output in whole), str(outputs))
+    claim(len(whole) < len(hosts) and all(output.endswith("…") for output in outputs if output not in whole),
+          str(outputs))
 
 
 def test_a_renamed_host_keeps_its_result_and_its_silences(office):

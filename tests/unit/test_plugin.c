@@ -296,7 +296,8 @@ TEST(debian_plugins_run_unchanged,
     ASSERT_OBSERVED(o, WARNING, "", "WARNING: so so");
     o = RUN(NAGIOS "check_disk", "--help");
     ck_assert_int_eq(o->state, EPHOR__STATE__STATE_UNKNOWN);
-    ck_assert(o->is_truncated);
+    ck_assert(!o->is_truncated &&
+              strstr(o->output, "Send email to") != NULL); /* its last paragraph */
 }
 
 SUITE(.setup = set_up, .teardown = tear_down);

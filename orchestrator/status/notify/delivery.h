@@ -8,7 +8,8 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/sys/loop/loop.h"
 
-enum { NOTICE_KEY_SIZE = 72, NOTICE_ITEMS_MAX = 50, NOTICE_OUTPUT_SIZE = 1024 };
+enum { NOTICE_KEY_SIZE = 72, NOTICE_ITEMS_MAX = 50, NOTICE_OUTPUT_SIZE = 8192 };
+enum { NOTICE_OUTPUTS_KIB = 32 }; /* of all items together, as indented in an e-mail */
 
 enum notice_kind {
     NOTICE_PROBLEM,  /* something is wrong, or more of it */

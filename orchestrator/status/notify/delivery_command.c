@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SAID_MAX = 4096, WORD_MAX = 128 << 10, ENV_VALUE_MAX = 16 << 10, QUOTE_SIZE = 300 };
+enum { SAID_MAX = 4096, WORD_MAX = 128 << 10, ENV_VALUE_MAX = DETAILS_MAX, QUOTE_SIZE = 300 };
 
 struct run {
     struct parcel *parcel; /* NULL: nobody waits for it any more */

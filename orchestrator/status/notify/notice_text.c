@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
-enum { SUMMARY_SIZE = 512, TITLE_TEXT_SIZE = 80, OUTPUTS_MAX = 10 };
+enum { SUMMARY_SIZE = 512, TITLE_TEXT_SIZE = 80 };
 
 static const struct notice_item nothing;
 
@@ -237,8 +237,7 @@ static void add_item(struct buf *out, const struct notice *notice, const struct 
     if (item == news_of(notice))
         return;
     add_notes(out, notice, item, "  ");
-    if (item < notice->items + OUTPUTS_MAX)
-        add_output(out, item->output, "  ");
+    add_output(out, item->output, "  ");
 }
 
 /* For a phone: what is wrong, what to do, the list, the link. One problem needs no list. */

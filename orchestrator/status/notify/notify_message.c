@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/url.h"
 #include "orchestrator/proto/message_copy.h"
+#include "orchestrator/status/notify/notice_output.h"
 #include "orchestrator/status/notify/notify_history.h"
 
 #include <stdlib.h>
@@ -132,17 +133,6 @@ static void add_consequences(const struct notify_message *m, const struct proble
         add_text(item, " (%s)", names);
 }
 
-/* The text has only the first line of a result, and many plugins say in the others what fails. */
-static void write_output(const struct view *view, int32_t check, struct notice_item *item)
-{
-    struct observed result;
-    if (check == NONE || !view_result(view, check, &result) || result.state == STATE_OK)
-        return;
-    const char *rest = result.output + strcspn(result.output, "\n");
-    if (rest[strspn(rest, "\n \t")] != '\0' || rest - result.output >= TEXT_SIZE)
-        text_copy(item->output, sizeof(item->output), result.output);
-}
-
 /* Copies the name with which a clause of checks/host.c begins, and the blank after it. */
 static bool read_item_name(const char *clause, char name[TEXT_SIZE])
 {
@@ -212,7 +202,7 @@ static void write_lasting(const struct notify_message *m, const struct notify_pr
                     (has_own_advice ? row : root)->diagnosis.next);
     if (row->finding == NULL)
         return;
-    write_output(m->view, row->finding->check, item);
+    notice_output_write(m->view, row->finding->check, item);
     struct notes notes = finding_notes(m->view, row->finding);
     if (notes.runbook[0] == '\0' && root->finding != NULL)
         notes.runbook = finding_notes(m->view, root->finding).runbook;
@@ -449,6 +439,7 @@ void notify_message_write(const struct notify_message *m, struct notice *notice,
     for (uint32_t i = 0; i < m->due->count && notice->item_count < NOTICE_ITEMS_MAX; i++)
         if (i >= lasting || notice->item_count < NOTICE_ITEMS_MAX - reserved)
             write_item(m, i, &items[notice->item_count++]);
+    notice_output_limit(items, notice->item_count);
     notice->past = write_past(m);
     write_impact(m, notice->impact);
 }
