@@ -185,7 +185,7 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
 
 /* These are for notifications_report. A problem may be NULL. */
 void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
-                       const Ephor__Notification *m);
+                       const Ephor__Notification *m, struct effects *effects);
 void notified_update_former(struct notified_receiver *receiver, const Ephor__Notification *m);
 
 /* Returns NULL if there is none. */

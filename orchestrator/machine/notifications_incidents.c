@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/journal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,10 +22,16 @@ static void remove_former(struct notified_receiver *receiver, uint32_t i)
             (--receiver->former_count - i) * sizeof(receiver->formers[0]));
 }
 
-static void add_former(struct notified_receiver *receiver, const char *object, uint64_t incident)
+static void add_former(struct notified_receiver *receiver, const char *object, uint64_t incident,
+                       struct effects *effects)
 {
-    if (receiver->former_count == FORMER_INCIDENTS_MAX)
+    if (receiver->former_count == FORMER_INCIDENTS_MAX) {
+        journal_add(effects, SEVERITY_WARNING, EVENT_NOTICE, receiver->name,
+                    "gets no recovery for an earlier incident of %s, because more than %d are "
+                    "open; close it at the pager",
+                    receiver->formers[0].object, FORMER_INCIDENTS_MAX);
         remove_former(receiver, 0);
+    }
     receiver->formers =
         reallocarray(receiver->formers, receiver->former_count + 1, sizeof(receiver->formers[0]));
     PRE(receiver->formers != NULL);
@@ -43,7 +50,7 @@ const struct former_incident *notified_find_former(const struct notified_receive
 }
 
 void notified_reassign(struct notified_receiver *receiver, struct notified_problem *told,
-                       const Ephor__Notification *m)
+                       const Ephor__Notification *m, struct effects *effects)
 {
     if (told == NULL || told->incident == m->incident || (m->missed && told->is_missed))
         return;
@@ -52,7 +59,7 @@ void notified_reassign(struct notified_receiver *receiver, struct notified_probl
         told->incident = m->incident;
     if ((m->missed || !has_problems(receiver, former)) &&
         notified_find_former(receiver, former) == NULL)
-        add_former(receiver, told->object, former);
+        add_former(receiver, told->object, former, effects);
 }
 
 /* The message has arrived. Unless it acknowledges, its incident is closed, or has problems now. */

@@ -409,7 +409,7 @@ void notifications_report(struct notifications *notifications, uint32_t rules,
     if (m->number <= receiver->number || (is_newer && rules < RULES_PROBLEMS))
         return;
     for (size_t i = 0; m->reassigns && i < m->n_items; i++)
-        notified_reassign(receiver, find_problem(receiver, m->items[i]->object), m);
+        notified_reassign(receiver, find_problem(receiver, m->items[i]->object), m, effects);
     note_items(&(struct batch){notifications, receiver, rules, 0}, m, wall_ms);
     if (m->missed)
         return;

@@ -97,6 +97,11 @@ static void store(struct problem_records *records, const Ephor__ProblemRecord *r
     } else if (records->count < PROBLEM_RECORDS_MAX) {
         memmove((void *)(place + 1), (void *)place,
                 (records->count++ - i) * sizeof(Ephor__ProblemRecord *));
+        if (records->count == PROBLEM_RECORDS_MAX)
+            journal_add(effects, SEVERITY_WARNING, EVENT_NOTICE, record->key,
+                        "is the last of %d problems that can be recorded; further ones are "
+                        "notified, but a new leader may restart their delays",
+                        PROBLEM_RECORDS_MAX);
     } else {
         return;
     }

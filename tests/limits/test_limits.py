@@ -560,6 +560,11 @@ tested_in(TEAMS, "test_more_problems_than_the_log_records", "open notified probl
           "machine/notifications.h", "TOLD_MAX")
 tested_in("problems/test_people.py", "test_a_message_has_the_output_of_each_problem_and_marks_a_cut",
           "KiB of the outputs of checks in a notification", "status/notify/delivery.h", "NOTICE_OUTPUTS_KIB")
+tested_in("problems/test_receiver_limits.c", "the_journal_names_the_limit_of_records", "records of problems",
+          "machine/problem_records.h", "PROBLEM_RECORDS_MAX")
+tested_in("problems/test_receiver_limits.c", "the_journal_names_an_incident_that_is_forgotten",
+          "open incidents of a pager whose problems have become worse", "machine/notifications.h",
+          "FORMER_INCIDENTS_MAX")
 tested_in(TEAMS, "test_the_largest_number_of_acknowledgements", "acknowledgements",
           "machine/notifications.h", "ACKNOWLEDGEMENTS_MAX")
 tested_in("unit/test_metrics.c", "what_has_no_room_is_left_out_as_a_whole", "MiB of all metrics",

@@ -43,6 +43,65 @@ TEST(earlier_rules_record_fewer_problems, .rows = 2)
     ck_assert_uint_eq(all->told_count, 30);
 }
 
+static bool has_warned(const char *words)
+{
+    const struct effects *effects = play.feed.effects;
+    for (uint32_t i = 0; i < effects->count; i++)
+        if (effects_line(effects, i)->severity == SEVERITY_WARNING &&
+            strstr(effects_line(effects, i)->text, words) != NULL)
+            return true;
+    return false;
+}
+
+static void store_records(uint32_t first, uint32_t count)
+{
+    Ephor__ProblemCourse course = EPHOR__PROBLEM_COURSE__INIT;
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    struct named_record {
+        Ephor__ProblemRecord record;
+        char key[16];
+    } *records = calloc(count, sizeof(*records));
+    m.problems = (Ephor__ProblemRecord **)calloc(count, sizeof(Ephor__ProblemRecord *));
+    course.state = STATE_WARNING;
+    for (uint32_t i = 0; i < count; i++) {
+        ephor__problem_record__init(m.problems[m.n_problems++] = &records[i].record);
+        text_format(records[i].record.key = records[i].key, sizeof(records[i].key), "p%06u",
+                    first + i);
+        records[i].record.course = &course;
+    }
+    play_fact(&play, FACT_OF(NOTIFICATION, notification, &m));
+    free((void *)m.problems);
+    free(records);
+}
+
+TEST(the_journal_names_the_limit_of_records)
+{
+    store_records(0, PROBLEM_RECORDS_MAX - 1);
+    ck_assert(!has_warned("200000"));
+    store_records(PROBLEM_RECORDS_MAX, 2);
+    ck_assert(has_warned("200000"));
+    ck_assert_uint_eq(play.feed.machine.problems.count, PROBLEM_RECORDS_MAX);
+    store_records(0, 1);
+    ck_assert(!has_warned("200000"));
+}
+
+TEST(the_journal_names_an_incident_that_is_forgotten)
+{
+    Ephor__NotifiedItem item = EPHOR__NOTIFIED_ITEM__INIT, *items = &item;
+    Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
+    item.object = TEXT("web");
+    item.state = EPHOR__STATE__STATE_CRITICAL;
+    m.receiver = TEXT("pager");
+    m.items = &items;
+    m.n_items = 1;
+    m.reassigns = true;
+    for (uint32_t formers = 0; formers <= FORMER_INCIDENTS_MAX + 1; formers++) {
+        m.incident = ++m.number;
+        play_fact(&play, FACT_OF(NOTIFICATION, notification, &m));
+        ck_assert_int_eq(has_warned("earlier incident of web"), formers > FORMER_INCIDENTS_MAX);
+    }
+}
+
 TEST(many_receivers_wait_for_all_controllers, .rows = 2)
 {
     enum { COUNT = RECEIVERS_FIRST_MAX + 1 };
