@@ -470,6 +470,7 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
     if (!is_same) {
         parking_store(machine, s->core);
         machine->has_renamed = renames_follow(machine, s->core, effects);
+        renames_follow_receivers(machine, s->packed.few);
     }
     struct label_change labels;
     label_downtimes_prepare(&labels, machine, s->core);

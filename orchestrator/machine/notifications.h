@@ -140,7 +140,8 @@ struct former_incident {
 
 struct notified_receiver {
     char name[NAME_SIZE];
-    uint64_t number; /* of its last message */
+    char key_name[NAME_SIZE]; /* Its keys are derived from this instead, unless it is "". */
+    uint64_t number;          /* of its last message */
     int64_t last_wall_ms;
     uint64_t moves_index;              /* it was notified of moves up to this entry; 0: of none */
     char trouble[TEXT_SIZE];           /* why it cannot be told now; "": it can */
@@ -202,6 +203,14 @@ void notifications_settle(struct notifications *notifications, const struct core
 
 /* Another policy: forget receivers that it does not have. */
 void notifications_adopt(struct notifications *notifications, const Ephor__Policy *policy);
+
+/* The receiver keeps what it knows, and the keys of its incidents. */
+void notifications_rename_receiver(struct notifications *notifications, const char *name,
+                                   const char *new_name);
+
+/* A new receiver gets keys of its own if a renamed one still uses those of its name. */
+void notifications_add_receiver(struct notifications *notifications, const char *name,
+                                uint64_t policy_index);
 
 /* Runs before a policy is replaced. A receiver that has never been notified of a move gets those
  * since the adoption of the active policy, so that index has to be stored for it. */

@@ -118,6 +118,7 @@ static bool add_receivers(const struct notifications *notifications, Ephor__Snap
         ephor__notified_receiver__init(to);
         snapshot->n_told++;
         to->name = borrow(from->name);
+        to->key_name = borrow(from->key_name);
         to->number = from->number;
         to->last_wall_ms = from->last_wall_ms;
         to->moves_index = from->moves_index;
@@ -213,6 +214,7 @@ static bool read_receiver(const Ephor__NotifiedReceiver *from, struct notified_r
     to->moves_index = from->moves_index;
     if (from->n_problems > TOLD_MAX || from->name[0] == '\0' ||
         !text_copy(to->name, sizeof(to->name), from->name) ||
+        !text_copy(to->key_name, sizeof(to->key_name), from->key_name) ||
         !text_copy(to->trouble, sizeof(to->trouble), from->trouble) ||
         !text_copy(to->sender, sizeof(to->sender), from->sender))
         return false;

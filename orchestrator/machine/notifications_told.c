@@ -455,6 +455,33 @@ static const Ephor__Receiver *find_receiver(const Ephor__Policy *policy, const c
     return NULL;
 }
 
+void notifications_rename_receiver(struct notifications *notifications, const char *name,
+                                   const char *new_name)
+{
+    if (notifications_receiver(notifications, name) == NULL ||
+        notifications_receiver(notifications, new_name) != NULL)
+        return;
+    struct notified_receiver *receiver = receiver_of(notifications, name);
+    if (receiver->key_name[0] == '\0')
+        text_copy(receiver->key_name, sizeof(receiver->key_name), name);
+    text_copy(receiver->name, sizeof(receiver->name), new_name);
+    notifications_index_told(notifications);
+}
+
+void notifications_add_receiver(struct notifications *notifications, const char *name,
+                                uint64_t policy_index)
+{
+    uint32_t i = 0;
+    while (i < notifications->receiver_count &&
+           strcmp(notifications->receivers[i].key_name, name) != 0)
+        i++;
+    struct notified_receiver *receiver =
+        i < notifications->receiver_count ? receiver_of(notifications, name) : NULL;
+    if (receiver != NULL && receiver->key_name[0] == '\0')
+        text_format(receiver->key_name, sizeof(receiver->key_name), "%llu %u",
+                    (unsigned long long)policy_index, i);
+}
+
 void notifications_keep_moves(struct notifications *notifications, const Ephor__Policy *policy,
                               uint64_t policy_index)
 {

@@ -20,7 +20,7 @@ struct renames {
 struct candidate { /* Only one of the two policies has it. */
     uint64_t likeness;
     const char *name;
-    int32_t place; /* in renames.names; NONE: It is new. */
+    int32_t place; /* in the array of new names; NONE: It is new. */
 };
 
 static uint64_t mix(uint64_t likeness, const char *text)
@@ -77,6 +77,21 @@ static size_t list_candidates(const struct core *core, const struct core *other,
 }
 
 /* A likeness counts if exactly one old and one new object have it. Returns whether any does. */
+static bool pair_candidates(struct candidate *list, size_t count, const char **names)
+{
+    bool is_any = false;
+    qsort(list, count, sizeof(*list), compare_candidates);
+    for (size_t i = 0, end = 0; i < count; i = end) {
+        while (end < count && list[end].likeness == list[i].likeness)
+            end++;
+        if (end - i != 2 || list[i].place != NONE || list[i + 1].place == NONE)
+            continue;
+        names[list[i + 1].place] = list[i].name;
+        is_any = true;
+    }
+    return is_any;
+}
+
 static bool find_renames(struct renames *r)
 {
     size_t room = (size_t)r->old->shape.nodes + r->old->shape.services + 1;
@@ -85,18 +100,9 @@ static bool find_renames(struct renames *r)
     r->names = (const char **)calloc(room, sizeof(*r->names));
     PRE(list != NULL && r->names != NULL); /* A controller that went on without it would differ. */
     size_t count = list_candidates(r->old, r->next, true, list);
-    bool is_any = false;
     if (count > 0)
         count += list_candidates(r->next, r->old, false, list + count);
-    qsort(list, count, sizeof(*list), compare_candidates);
-    for (size_t i = 0, end = 0; i < count; i = end) {
-        while (end < count && list[end].likeness == list[i].likeness)
-            end++;
-        if (end - i != 2 || list[i].place != NONE || list[i + 1].place == NONE)
-            continue;
-        r->names[list[i + 1].place] = list[i].name;
-        is_any = true;
-    }
+    bool is_any = pair_candidates(list, count, r->names);
     free(list);
     return is_any;
 }
@@ -219,4 +225,54 @@ bool renames_follow(struct machine *machine, struct core *next, struct effects *
     }
     free((void *)r.names);
     return is_any;
+}
+
+/* ---------------------------------------------------------------- receivers */
+
+static uint64_t likeness_of_receiver(const Ephor__Receiver *r)
+{
+    uint64_t likeness = mix(mix(mix(r->kind, r->url), r->template_), r->secret);
+    for (size_t i = 0; i < r->n_to; i++)
+        likeness = mix(likeness, r->to[i]);
+    for (size_t i = 0; i < r->n_command; i++)
+        likeness = mix(likeness, r->command[i]);
+    return likeness;
+}
+
+static size_t list_receivers(const Ephor__Policy *policy, const Ephor__Policy *other, bool is_old,
+                             struct candidate *list)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < policy->n_receivers; i++) {
+        const Ephor__Receiver *r = policy->receivers[i];
+        size_t k = 0;
+        while (k < other->n_receivers && strcmp(other->receivers[k]->name, r->name) != 0)
+            k++;
+        if (k == other->n_receivers)
+            list[count++] =
+                (struct candidate){likeness_of_receiver(r), r->name, is_old ? (int32_t)i : NONE};
+    }
+    return count;
+}
+
+void renames_follow_receivers(struct machine *machine, const Ephor__Policy *next)
+{
+    const Ephor__Policy *old = machine->policy;
+    if (machine->core == NULL || machine->core->rules < RULES_PROBLEMS)
+        return;
+    struct candidate *list = calloc(old->n_receivers + next->n_receivers + 1, sizeof(*list));
+    const char **names = (const char **)calloc(old->n_receivers + 1, sizeof(*names));
+    PRE(list != NULL && names != NULL);
+    size_t count = list_receivers(old, next, true, list);
+    count += list_receivers(next, old, false, list + count);
+    pair_candidates(list, count, names);
+    for (size_t i = 0; i < old->n_receivers; i++)
+        if (names[i] != NULL)
+            notifications_rename_receiver(&machine->notifications, old->receivers[i]->name,
+                                          names[i]);
+    for (size_t i = 0; i < count; i++)
+        if (list[i].place == NONE)
+            notifications_add_receiver(&machine->notifications, list[i].name, machine->index);
+    free((void *)names);
+    free(list);
 }

@@ -5,6 +5,7 @@
 #define MACHINE_RENAMES_H
 
 #include "orchestrator/core/core.h"
+#include "orchestrator/proto/ephor.pb-c.h"
 
 struct machine;
 
@@ -12,5 +13,9 @@ struct machine;
  * Silences, passive waits and the last verdicts of checks get the new names, and records of
  * problems their successors. Effects may be NULL. */
 bool renames_follow(struct machine *machine, struct core *next, struct effects *effects);
+
+/* Does the same for receivers, which are alike if they deliver in the same way to the same place.
+ */
+void renames_follow_receivers(struct machine *machine, const Ephor__Policy *next);
 
 #endif

@@ -243,18 +243,24 @@ TEST(a_problem_that_outlasts_a_downtime_is_reported_again, .rows = 2)
     ck_assert_int_eq(pager.pages, 1 + _i); /* An acknowledged incident would wake no one. */
 }
 
+static void adopt(const Ephor__Policy *policy, const char *digest)
+{
+    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
+    uint8_t bytes[4096];
+    ck_assert_uint_lt(ephor__policy__get_packed_size(policy), sizeof(bytes));
+    adopted.policy = (ProtobufCBinaryData){ephor__policy__pack(policy, bytes), bytes};
+    adopted.digest = TEXT(digest);
+    play_fact(&play, FACT_OF(POLICY, policy, &adopted));
+    ck_assert(play.feed.effects->is_accepted);
+}
+
 static void rename_web(void)
 {
     Ephor__Policy *policy = on_call_policy();
-    Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
-    uint8_t bytes[4096];
     policy->services[0]->name = TEXT("shop");
     policy->checks[WEB_ON_N1]->id = TEXT("shop/n1/http");
     policy->checks[WEB_ON_N2]->id = TEXT("shop/n2/http");
-    ck_assert_uint_lt(ephor__policy__get_packed_size(policy), sizeof(bytes));
-    adopted.policy = (ProtobufCBinaryData){ephor__policy__pack(policy, bytes), bytes};
-    adopted.digest = TEXT("renamed");
-    play_fact(&play, FACT_OF(POLICY, policy, &adopted));
+    adopt(policy, "renamed");
     ck_assert_int_eq(core_find_service(played_core(), "shop"), 0);
 }
 
@@ -279,6 +285,38 @@ TEST(a_renamed_check_keeps_its_wait)
     passive_waits_store(&play.feed.machine.passive_waits, played_core(), &list, 1);
     rename_web();
     ck_assert_int_eq(passive_waits_find(&play.feed.machine.passive_waits, "shop/n2/http"), 5000);
+}
+
+/* Every receiver but "pager" delivers to the inbox of the boss. */
+TEST(a_renamed_receiver_closes_its_incidents)
+{
+    Ephor__Policy *policy = on_call_policy();
+    set_disk(STATE_CRITICAL, LONG_S);
+    for (int i = 0; i < 2; i++) {
+        policy->receivers[1]->name = TEXT(i == 0 ? "chief" : "director");
+        adopt(policy, policy->receivers[1]->name);
+        replace_notifier();
+        pass_seconds(LONG_S);
+    }
+    set_disk(STATE_OK, LONG_S);
+    ck_assert_int_eq(boss.problems, 1);
+    ck_assert_int_eq(boss.open_count, 0);
+}
+
+TEST(a_new_receiver_shares_no_key_with_the_one_that_had_its_name)
+{
+    Ephor__Policy *policy = on_call_policy();
+    Ephor__Receiver *renamed = policy->receivers[0];
+    set_disk(STATE_CRITICAL, LONG_S);
+    set_disk(STATE_OK, LONG_S);
+    renamed->name = TEXT("duty");
+    adopt(policy, "first");
+    policy->receivers[1]->name = TEXT("pager");
+    policy->receivers[1]->url = TEXT("http://127.0.0.1:2/");
+    adopt(policy, "second");
+    set_disk(STATE_CRITICAL, LONG_S);
+    ck_assert_int_eq(pager.open_count + boss.open_count, 2);
+    ck_assert_str_ne(pager.open[0], boss.open[0]);
 }
 
 TEST(a_steady_problem_writes_nothing)

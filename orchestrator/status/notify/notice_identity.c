@@ -12,15 +12,23 @@ uint64_t notice_hash_more(uint64_t hash, const void *bytes, size_t size)
     return hash;
 }
 
-uint64_t notice_hash(const struct notifier *n, const char *receiver, uint64_t number)
+uint64_t notice_hash(const struct notifier *n, const char *name, uint64_t number)
 {
     const Ephor__FeedState *state = n->feed->state;
     const char *cluster = n->feed->machine.core->name;
     uint64_t drawn = state == NULL || state->members == NULL ? 0 : state->members->cluster;
     uint64_t hash = notice_hash_more(UINT64_C(0xcbf29ce484222325), cluster, strlen(cluster) + 1);
-    hash = notice_hash_more(hash, receiver, strlen(receiver) + 1);
+    hash = notice_hash_more(hash, name, strlen(name) + 1);
     hash = notice_hash_more(hash, &drawn, sizeof(drawn));
     return notice_hash_more(hash, &number, sizeof(number));
+}
+
+uint64_t notice_hash_for(const struct notifier *n, const char *receiver, uint64_t number)
+{
+    const struct notified_receiver *known =
+        notifications_receiver(&n->feed->machine.notifications, receiver);
+    return notice_hash(n, known != NULL && known->key_name[0] != '\0' ? known->key_name : receiver,
+                       number);
 }
 
 struct notice notice_begin(const struct notifier *n, enum notice_kind kind)

@@ -175,8 +175,8 @@ static void send_due(struct notifier *n, struct courier *courier, const Ephor__R
     notify_message_write(&message, &notice, n->items);
     notify_message_link(&message, &n->link_key, &notice);
     notice_link(&notice);
-    notice_sign(&notice, notice_hash(n, receiver->name, due->incident),
-                notice_hash(n, receiver->name, due->number));
+    notice_sign(&notice, notice_hash_for(n, receiver->name, due->incident),
+                notice_hash_for(n, receiver->name, due->number));
     announce(n, courier, notify_message_record(&message), &notice);
 }
 
@@ -207,8 +207,8 @@ static int64_t send_moves(struct notifier *n, struct courier *courier,
     told.reminder = true; /* earlier versions then write no empty list to the journal */
     text_copy(notice.past.node, sizeof(notice.past.node), n->items[0].node);
     notice_link(&notice);
-    notice_sign(&notice, notice_hash(n, receiver->name, number),
-                notice_hash(n, receiver->name, number));
+    notice_sign(&notice, notice_hash_for(n, receiver->name, number),
+                notice_hash_for(n, receiver->name, number));
     announce(n, courier, message_copy(&told), &notice);
     return INT64_MAX;
 }
@@ -275,7 +275,7 @@ static void probe(struct notifier *n, struct courier *courier, const Ephor__Rece
     text_format(item->object, sizeof(item->object), "receiver %s", receiver->name);
     text_format(item->text, sizeof(item->text), "%s; it has missed messages: %s", item->brief,
                 known->trouble);
-    uint64_t key = notice_hash(n, receiver->name, known->number + 1);
+    uint64_t key = notice_hash_for(n, receiver->name, known->number + 1);
     notice_sign(&notice, key, key);
     int64_t pause_ms = PAUSE_MIN_MS + courier->probe_pause_ms * 5 / 4;
     courier->probe_pause_ms = pause_ms < PROBE_MAX_MS ? pause_ms : PROBE_MAX_MS;
