@@ -175,6 +175,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/notify/notice_text.c orchestrator/status/notify/notice_text.h \
 	orchestrator/status/notify/notifier.c orchestrator/status/notify/notifier.h \
 	orchestrator/status/notify/notifier_records.c orchestrator/status/notify/notifier_records.h \
+	orchestrator/status/notify/notifier_cut_off.c orchestrator/status/notify/notifier_cut_off.h \
 	orchestrator/status/notify/notifier_state.h orchestrator/status/notify/notifier_attempts.c \
 	orchestrator/status/notify/couriers.c orchestrator/status/notify/couriers.h \
 	orchestrator/status/notify/notify_selection.c orchestrator/status/notify/notify_selection.h \

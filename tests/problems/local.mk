@@ -19,6 +19,7 @@ check-problems: problems$(EXEEXT)
 test_on_call_SOURCES = tests/problems/on_call.c tests/problems/on_call.h tests/ctl/stage_policy.c \
 	tests/problems/test_downtimes.c tests/problems/test_messages.c tests/problems/test_receiver_limits.c \
 	tests/problems/test_problem_kinds.c tests/problems/test_problem_news.c \
-	tests/problems/test_problem_records.c tests/problems/test_inhibition.c
+	tests/problems/test_problem_records.c tests/problems/test_inhibition.c \
+	tests/problems/test_cut_off.c
 test_on_call_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=now_wall_ms,--wrap=timer_new \
 	-Wl,--wrap=delivery_new,--wrap=delivery_start,--wrap=requests_report

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/notify/cut_off_notice.h"
+#include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,23 @@ void courier_release(struct courier *courier)
     courier->notice = NULL;
     courier->step = COURIER_FREE;
     courier->tells_cut_off = courier->is_probing = false;
+    courier->sent_orphan = 0;
+}
+
+bool courier_start(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
+                   const struct notice *notice)
+{
+    if (!delivery_start(n->delivery, receiver, notice, ++n->deliveries))
+        return false;
+    courier->step = COURIER_SENDS;
+    courier->delivery = n->deliveries;
+    return true;
+}
+
+bool courier_is_free(const struct courier *courier)
+{
+    return courier->step == COURIER_FREE ||
+           (courier->step == COURIER_PAUSES && now_mono_ms() >= courier->until_ms);
 }
 
 const Ephor__Receiver *notifier_find_receiver(const struct notifier *n, const char *name,

@@ -18,6 +18,13 @@ const Ephor__Receiver *courier_receiver(const struct notifier *n, struct courier
 const Ephor__Receiver *notifier_find_receiver(const struct notifier *n, const char *name,
                                               size_t *place);
 
+/* Returns false if too many messages are on their way. */
+bool courier_start(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
+                   const struct notice *notice);
+
+/* Has it no message, and no pause that still lasts? */
+bool courier_is_free(const struct courier *courier);
+
 /* Drops its message. */
 void courier_release(struct courier *courier);
 

@@ -21,8 +21,8 @@ void cut_off_describe(const struct view *view, struct notice_item *item);
  * services share bits. */
 uint64_t cut_off_find_down(const struct view *view, const Ephor__Receiver *receiver);
 
-/* A pager gets another incident each time that more services are down, up to this number. */
-enum { CUT_OFF_INCIDENTS_MAX = 64 };
+/* A pager has one incident for the loss of the quorum, and one for the latest further failure. */
+enum { CUT_OFF_INCIDENTS_MAX = 2 };
 
 /* A file in `dir` marks each receiver that awaits the recovery, because the repair often includes a
  * restart of the sender. Its size is the number of further incidents. With "" as `dir`, nothing is

@@ -3,9 +3,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/couriers.h"
-#include "orchestrator/status/notify/cut_off_notice.h"
 #include "orchestrator/status/notify/notice_identity.h"
 #include "orchestrator/status/notify/notice_text.h"
+#include "orchestrator/status/notify/notifier_cut_off.h"
 #include "orchestrator/status/notify/notifier_records.h"
 #include "orchestrator/status/notify/notify_message.h"
 #include "orchestrator/status/notify/notify_moves.h"
@@ -22,8 +22,6 @@ enum {
     SETTLE_MS = 3000,    /* a new leader waits so long for what the others have to say */
     GATHER_MS = 15000,   /* ... and at most so long until most have come forward */
     HAND_OVER_MS = 5000, /* ... and so much longer than a delivery for one of the last leader */
-    WORSE_MS = 30000,    /* without a leader, between messages about further services that fail */
-    JUDGE_MS = 5000,     /* ... and between looks at them */
     PAUSE_MIN_MS = 5000, /* after a message that did not arrive; then twice as long ... */
     PAUSE_MAX_MS = 300000,
     PROBE_MAX_MS = 3600000,
@@ -69,11 +67,7 @@ static void finish(struct notifier *n, struct courier *courier, int err, bool is
         return;
     }
     courier->failures = 0;
-    if (courier->tells_cut_off) {
-        courier->cut_off_incidents = courier->sent_incidents;
-        courier->known_down = courier->sent_down;
-        cut_off_mark(n->dir, courier->receiver, courier->cut_off_incidents);
-    }
+    notifier_note_cut_off(n, courier);
     if (courier->told == NULL)
         courier_release(courier);
     else
@@ -131,16 +125,6 @@ static void on_done(void *data, uint64_t number, int err, bool may_help, const c
 }
 
 /* ---------------------------------------------------------------- messages */
-
-static bool start(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
-                  const struct notice *notice)
-{
-    if (!delivery_start(n->delivery, receiver, notice, ++n->deliveries))
-        return false;
-    courier->step = COURIER_SENDS;
-    courier->delivery = n->deliveries;
-    return true;
-}
 
 /* With its items behind it. NULL: out of memory. */
 static struct notice *copy_notice(const struct notice *notice)
@@ -219,7 +203,7 @@ static void send_announced(struct notifier *n, struct courier *courier)
     const Ephor__Receiver *receiver = courier_receiver(n, courier);
     struct notice *notice = courier->notice;
     courier->notice = NULL;
-    if (receiver == NULL || !n->feed->is_leading || !start(n, courier, receiver, notice))
+    if (receiver == NULL || !n->feed->is_leading || !courier_start(n, courier, receiver, notice))
         courier_release(courier);
     free(notice);
 }
@@ -232,12 +216,6 @@ void notifier_settle(struct notifier *n)
 }
 
 /* ---------------------------------------------------------------- the look */
-
-static bool is_free(const struct courier *courier)
-{
-    return courier->step == COURIER_FREE ||
-           (courier->step == COURIER_PAUSES && now_mono_ms() >= courier->until_ms);
-}
 
 static void wait_until(struct notifier *n, int64_t wall_ms)
 {
@@ -266,7 +244,8 @@ static void probe(struct notifier *n, struct courier *courier, const Ephor__Rece
         courier->probe_ms = courier->probe_pause_ms = 0;
         return;
     }
-    if (!is_free(courier) || now_mono_ms() < courier->probe_ms || !notify_is_open(receiver, now))
+    if (!courier_is_free(courier) || now_mono_ms() < courier->probe_ms ||
+        !notify_is_open(receiver, now))
         return;
     struct notice notice = notice_begin(n, NOTICE_RECOVERY);
     struct notice_item *item = &n->items[0];
@@ -280,7 +259,7 @@ static void probe(struct notifier *n, struct courier *courier, const Ephor__Rece
     int64_t pause_ms = PAUSE_MIN_MS + courier->probe_pause_ms * 5 / 4;
     courier->probe_pause_ms = pause_ms < PROBE_MAX_MS ? pause_ms : PROBE_MAX_MS;
     courier->probe_ms = now_mono_ms() + courier->probe_pause_ms;
-    courier->is_probing = start(n, courier, receiver, &notice);
+    courier->is_probing = courier_start(n, courier, receiver, &notice);
 }
 
 static void serve(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
@@ -292,13 +271,13 @@ static void serve(struct notifier *n, struct courier *courier, const Ephor__Rece
     notify_select(selection, receiver, record);
     bool is_due = notify_next(receiver, record, selection->problems->list,
                               selection->problems->count, now, due);
-    if (is_due && is_free(courier))
+    if (is_due && courier_is_free(courier))
         send_due(n, courier, receiver, selection, due);
     else if (is_due)
         miss_due(n, receiver, selection, due);
     else
         wait_until(n, due->next_wall_ms);
-    if (is_due || !is_free(courier))
+    if (is_due || !courier_is_free(courier))
         return;
     wait_until(n, send_moves(n, courier, receiver, selection->view, due->number));
     probe(n, courier, receiver, now);
@@ -317,7 +296,7 @@ static void serve_all(struct notifier *n, struct notify_selection *selection,
         n->first_courier = (first + i) % n->courier_count;
         struct courier *courier = &n->couriers[n->first_courier];
         const Ephor__Receiver *receiver = courier_receiver(n, courier);
-        if (courier->step == COURIER_PAUSES && !is_free(courier))
+        if (courier->step == COURIER_PAUSES && !courier_is_free(courier))
             wait_until(n, now.wall_ms + courier->until_ms - now_mono_ms());
         if (receiver == NULL ||
             (courier->step != COURIER_FREE && courier->step != COURIER_PAUSES) ||
@@ -391,54 +370,6 @@ static void find_due(struct notifier *n)
     n->look_ms = begin_ms + 2 * took_ms + (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
 }
 
-/* ---------------------------------------------------------------- cut off */
-
-static bool needs_cut_off(const struct courier *courier, bool is_over, uint64_t down)
-{
-    if (is_over || courier->cut_off_incidents == 0)
-        return (courier->cut_off_incidents > 0) == is_over;
-    return (down & ~courier->known_down) != 0 &&
-           now_mono_ms() - courier->cut_off_sent_ms >= WORSE_MS;
-}
-
-/* view: NULL if it is over. */
-static void report_cut_off(struct notifier *n, const struct view *view)
-{
-    struct notice notice = notice_begin(n, view == NULL ? NOTICE_RECOVERY : NOTICE_CUT_OFF);
-    struct notice_item *item = &n->items[0];
-    *item = (struct notice_item){
-        .since_wall_ms = notice.wall_ms,
-        .text = "has a leader again, which will report any service that stays down"};
-    text_copy(item->object, sizeof(item->object), n->feed->controller_name);
-    if (view != NULL)
-        cut_off_describe(view, item);
-    item->state = view == NULL ? STATE_OK : STATE_CRITICAL;
-    item->before = STATE_CRITICAL;
-    item->since_wall_ms -= view == NULL ? 0 : view->loss.for_ms;
-    notice.item_count = notice.item_total = 1;
-    for (uint32_t i = 0; i < n->courier_count; i++) {
-        struct courier *courier = &n->couriers[i];
-        const Ephor__Receiver *receiver = courier_receiver(n, courier);
-        uint64_t down = view == NULL || receiver == NULL ? 0 : cut_off_find_down(view, receiver);
-        courier->known_down &= down; /* A service that has recovered is news when it fails again. */
-        if (receiver == NULL || !is_free(courier) || !needs_cut_off(courier, view == NULL, down) ||
-            !notify_is_open(receiver, notify_local_time(notice.wall_ms)))
-            continue;
-        uint64_t key = notice_hash(n, n->feed->controller_name, n->feed->machine.index);
-        uint32_t open = courier->cut_off_incidents;
-        if (courier->failures == 0) /* A repetition keeps its key. */
-            courier->cut_off_sent_ms = now_mono_ms();
-        bool opens = open == 0 || (notify_is_pager(receiver) && open < CUT_OFF_INCIDENTS_MAX);
-        courier->sent_incidents = view == NULL ? open - 1 : open + opens;
-        notice_sign(&notice,
-                    notice_hash(n, n->feed->controller_name,
-                                view == NULL ? open - 1 : courier->sent_incidents - 1),
-                    notice_hash_more(key, &courier->cut_off_sent_ms, sizeof(int64_t)));
-        courier->sent_down = down;
-        courier->tells_cut_off = start(n, courier, receiver, &notice);
-    }
-}
-
 /* ---------------------------------------------------------------- the clock */
 
 static bool may_speak(const struct notifier *n)
@@ -466,26 +397,6 @@ static bool leads(struct notifier *n, int64_t now_ms)
     return led_ms >= GATHER_MS || (led_ms >= SETTLE_MS && core_is_gathered(core, NULL, NULL));
 }
 
-static void watch_quorum(struct notifier *n, int64_t now_ms)
-{
-    bool has_leader = n->feed->is_leading || n->feed->state->leader != 0 ||
-                      (n->feed->state->left_out_by != 0 && !cut_off_hears_only_beacons(n->feed));
-    if (has_leader != (n->cut_off_since_ms == 0))
-        n->cut_off_since_ms = has_leader ? 0 : now_ms;
-    if (has_leader) {
-        report_cut_off(n, NULL);
-        return;
-    }
-    struct view view;
-    if (!cut_off_is_due(n->feed, n->cut_off_since_ms, now_ms, &n->cut_off_behind_ms) ||
-        now_ms < n->cut_off_look_ms || quorum_loss_is_removed(n->feed) ||
-        view_init_large(&view, n->feed, now_wall_ms(), 0) != ERR_OK)
-        return;
-    n->cut_off_look_ms = now_ms + JUDGE_MS;
-    report_cut_off(n, &view);
-    view_close(&view);
-}
-
 static void on_look(void *data)
 {
     struct notifier *n = data;
@@ -503,12 +414,13 @@ static void on_look(void *data)
         notifier_correct(n, courier);
     }
     if (n->courier_count > 0)
-        watch_quorum(n, now_ms);
+        notifier_watch_quorum(n, now_ms);
     if (!leads(n, now_ms)) {
         notify_problems_close(&n->before); /* Another leader continues the records. */
         return;
     }
     find_due(n);
+    notifier_close_orphans(n);
     notifier_record_waits(n, now_ms);
 }
 

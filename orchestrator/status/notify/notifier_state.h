@@ -34,6 +34,14 @@ struct courier { /* what is under way to one receiver */
     uint32_t sent_incidents;          /* ... and so many are open once it has arrived */
     uint64_t known_down, sent_down;   /* of cut_off_find_down: what it knows, and is being sent */
     int64_t cut_off_sent_ms;          /* monotonic */
+    uint32_t orphans;     /* Each bit is an incident that another controller may have left open. */
+    uint32_t sent_orphan; /* COURIER_SENDS: the bit that the message closes, or 0 */
+};
+
+struct watched_seat {     /* See notifier_close_orphans. */
+    char name[NAME_SIZE]; /* "": It is not taken. */
+    int64_t present_ms;   /* when its controller was last seen; monotonic */
+    bool is_given_up;     /* Its incidents are closed, or about to be. */
 };
 
 struct attempt {               /* by an operator */
@@ -61,7 +69,8 @@ struct notifier {
     int64_t cut_off_since_ms;  /* likewise */
     int64_t cut_off_behind_ms; /* see cut_off_is_due */
     int64_t cut_off_look_ms;   /* the services are not judged again before */
-    int64_t look_ms;           /* not before */
+    struct watched_seat seats[CONTROLLERS_MAX];
+    int64_t look_ms; /* not before */
     int64_t looked_ms;
     uint64_t looked_index; /* what the log said at the last look */
     uint64_t policy_index; /* of the receivers that delivery knows */
