@@ -19,6 +19,15 @@ PATIENCE_S = 3 * HANG_S
 AT_ONCE = 'after = "0s"; group_wait = "1s";'
 
 
+def is_valid_event(event):
+    """The parameters of "Send an Alert Event" in the reference of PagerDuty's Events API v2. An acknowledgement and a
+    recovery need no payload, but one that they have follows the same rules."""
+    payload = event["payload"]
+    return (event["routing_key"] and event["event_action"] in ("trigger", "acknowledge", "resolve") and
+            0 < len(event["dedup_key"]) <= 255 and 0 < len(payload["summary"]) <= 1024 and payload["source"] and
+            payload["severity"] in ("critical", "error", "warning", "info"))
+
+
 class Hook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -46,6 +55,8 @@ class Office(Daemon):
         self.posts.append(message)
         if path == "pager":
             key, action = message["dedup_key"], message["event_action"]
+            if not is_valid_event(message):
+                return 400, ()
             if action == "resolve":
                 self.incidents.pop(key, None)
             elif action == "acknowledge" and key in self.incidents:
