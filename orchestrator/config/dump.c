@@ -242,9 +242,7 @@ static void dump_setting(struct dump *dump, const struct conf_scope *scope,
         dump_params(dump, name, value);
     } else if (value->file == NULL && strcmp(row->path, "checks.*.timeout") == 0) {
         dump_default_timeout(dump, scope);
-    } else if (value->file == NULL && (strcmp(row->path, "services.*.restart_budget") == 0 ||
-                                       strcmp(row->path, "services.*.moves_max") == 0 ||
-                                       strcmp(row->path, "services.*.site_moves_max") == 0)) {
+    } else if (value->file == NULL && conf_row_binds_if_written(row)) {
         indent(dump); /* Written, it would be a hard limit. */
         buf_format(dump->out, "# %s = %lld;", name, (long long)value->number);
         end_line(dump, value);

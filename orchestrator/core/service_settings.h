@@ -11,8 +11,15 @@ enum { SHARE_BASE = 1000000 }; /* A setting of the type SHARE stores "80%" as th
 
 /* A budget that the file sets is a hard limit, and a default one only slows a repair. The policy
  * marks those that their values do not give away. */
-enum written_budget { WRITTEN_RESTARTS = 1, WRITTEN_MOVES = 2, WRITTEN_SITE_MOVES = 4 };
+enum written_budget {
+    WRITTEN_RESTARTS = 1,
+    WRITTEN_MOVES = 2,
+    WRITTEN_SITE_MOVES = 4,
+    WRITTEN_TRIES = 8
+};
 enum {
+    DEFAULT_TRIES = 1,
+    DEFAULT_GRACE_MS = 10000,
     DEFAULT_RESTARTS = 3,
     DEFAULT_RESTART_WINDOW_MS = 600000,
     DEFAULT_MOVES = 6,
@@ -82,6 +89,11 @@ static inline bool settings_limit_moves(const struct service_settings *s)
 {
     return (s->written_budgets & WRITTEN_MOVES) != 0 || s->moves_max != DEFAULT_MOVES ||
            s->moves_window_ms != DEFAULT_MOVES_WINDOW_MS;
+}
+
+static inline bool settings_fix_tries(const struct service_settings *s)
+{
+    return (s->written_budgets & WRITTEN_TRIES) != 0 || s->restart_tries != DEFAULT_TRIES;
 }
 
 static inline bool settings_limit_site_moves(const struct service_settings *s)

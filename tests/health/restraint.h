@@ -85,4 +85,10 @@ static inline void add_address_check(struct core *core)
     core_check(core, i)->failover = true;
 }
 
+/* The file sets restart_tries, so even a member that hangs is restarted first. */
+static inline void write_restart_tries(void)
+{
+    service_settings(core_service(b.core, 0))->written_budgets |= WRITTEN_TRIES;
+}
+
 #endif

@@ -24,6 +24,7 @@ static void cut_and_return(bool fails_meanwhile)
 TEST(test_rule_39_a_returned_member_is_checked_again)
 {
     cut_and_return(true);
+    write_restart_tries();
     ck_assert(bench_told(&b, EVENT_HOLD, "stale-result"));
     ck_assert(b.effects.touched_count == 1 && verdict_is_outdated(b.core, ON_N1));
     passes(ON_N1);
@@ -459,6 +460,7 @@ TEST(a_dependency_explains_no_crash_and_no_later_failure, .rows = 8)
 {
     bool is_crash = _i >= 4;
     begin_with_database(_i);
+    write_restart_tries();
     fails(DATABASE, CAUSE_SILENT);
     bench_wait(&b, is_crash ? 0 : ALIKE_MS);
     fails(ON_N1, is_crash ? CAUSE_REFUSED : CAUSE_HUNG);

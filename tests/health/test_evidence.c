@@ -28,6 +28,7 @@ static const struct {
 TEST(only_certain_failures_of_one_moment_add_up, .rows = COUNT_OF(causes))
 {
     begin_with_three_controllers();
+    write_restart_tries();
     core_check(b.core, ON_N1)->fall = 3;
     core_check(b.core, ON_N1)->confirm = true;
     for (uint32_t seat = 1; seat <= 3; seat++)
@@ -35,6 +36,39 @@ TEST(only_certain_failures_of_one_moment_add_up, .rows = COUNT_OF(causes))
     ck_assert_int_eq(restarts(ON_N1), causes[_i].is_certain);
     for (uint32_t seat = 1; seat <= 2; seat++)
         doubt(seat, causes[_i].cause, STATE_CRITICAL, 0);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+enum { BY_DEFAULT, TRIES_WRITTEN, STANDBY_FAILS, CASES };
+
+static void begin_case(int which)
+{
+    begin();
+    service_settings(core_service(b.core, 0))->restart_grace_ms = DEFAULT_GRACE_MS;
+    if (which == TRIES_WRITTEN)
+        write_restart_tries();
+    if (which == STANDBY_FAILS)
+        fails(ON_N2, CAUSE_REFUSED);
+}
+
+TEST(a_member_that_hangs_hands_its_address_over_first, .rows = CASES)
+{
+    begin_case(_i);
+    fails(ON_N1, CAUSE_HUNG);
+    ck_assert_int_eq(leaves("n1"), _i == BY_DEFAULT);
+    ck_assert_uint_eq(restarts(ON_N1), _i != BY_DEFAULT);
+}
+
+TEST(clients_do_not_wait_for_a_slow_start, .rows = CASES)
+{
+    begin_case(_i);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 3900);
+    ck_assert(!leaves("n1"));
+    bench_wait(&b, 100);
+    ck_assert_int_eq(leaves("n1"), _i == BY_DEFAULT);
+    bench_wait(&b, 20000);
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 

@@ -61,10 +61,10 @@ TEST(digests_of_the_releases_are_recognised, .rows = COUNT_OF(recorded))
     ck_assert(policy_has_file_digest(policy, digest));
 }
 
-TEST(a_budget_that_is_written_with_its_default_is_marked, .rows = 3)
+TEST(a_budget_that_is_written_with_its_default_is_marked, .rows = 4)
 {
     static const char *const budgets[] = {"restart_budget = 3;", "moves_max = 6;",
-                                          "site_moves_max = 2;"};
+                                          "site_moves_max = 2;", "restart_tries = 1;"};
     static const char format[] =
         "name = \"t\"; nodes : { a : { address = \"10.0.0.1\"; transport = \"local\"; }; };"
         "checks : { c : { type = \"tcp\"; port = 1; }; };"

@@ -24,7 +24,7 @@
 #include <string.h>
 
 enum { POLICY_SIZE_MAX = 256 << 20 }; /* This is 1 KiB for each possible check. */
-enum { GRACE_MS = 10000, AGENT_GRACE_MS = 40000 };
+enum { AGENT_GRACE_MS = 40000 };
 
 struct implied { /* a check that is in no file */
     const char *name;
@@ -277,7 +277,7 @@ static void fill_settings(Ephor__Service *service, const struct conf_scope *scop
     conf_build_fields(scope, "services", service);
     if (conf_setting(scope, "restart_grace") == NULL)
         service->restart_grace_ms =
-            conf_value_child(scope->own, "agent") != NULL ? AGENT_GRACE_MS : GRACE_MS;
+            conf_value_child(scope->own, "agent") != NULL ? AGENT_GRACE_MS : DEFAULT_GRACE_MS;
     const struct conf_value *target = conf_setting(scope, "availability_target");
     if (target != NULL)
         availability_parse_target(target->text, &service->availability_target_ppm);
@@ -354,6 +354,7 @@ static Ephor__Service *build_service(struct build *build, const struct conf_valu
     fill_settings(service, &scope);
     if (from == NULL || from->parent == conf_doc_map(build->doc, "services"))
         service->written_budgets =
+            (is_written_as(&scope, "restart_tries", DEFAULT_TRIES) ? WRITTEN_TRIES : 0) |
             (is_written_as(&scope, "restart_budget", DEFAULT_RESTARTS) ? WRITTEN_RESTARTS : 0) |
             (is_written_as(&scope, "moves_max", DEFAULT_MOVES) ? WRITTEN_MOVES : 0) |
             (is_written_as(&scope, "site_moves_max", DEFAULT_SITE_MOVES) ? WRITTEN_SITE_MOVES : 0);

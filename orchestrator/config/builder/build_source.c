@@ -177,9 +177,7 @@ static bool is_default(const struct writer *w, const struct conf_scope *scope,
         return scope->own->parent == conf_doc_map(w->doc, "nodes");
     if (strcmp(row->path, "services.*.allow_empty") == 0)
         return scope->own->parent == conf_doc_map(w->doc, "services");
-    if (strcmp(row->path, "services.*.restart_budget") == 0 ||
-        strcmp(row->path, "services.*.moves_max") == 0 ||
-        strcmp(row->path, "services.*.site_moves_max") == 0)
+    if (conf_row_binds_if_written(row))
         return scope->own->parent != conf_doc_map(w->doc, "services");
     const struct kind_settings *kind = strcmp(row->path, "checks.*.timeout") == 0
                                            ? kinds_settings(conf_setting_text(scope, "type"))

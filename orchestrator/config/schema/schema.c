@@ -106,6 +106,16 @@ static bool is_among(const char *words, const char *word)
     return conf_row_choice(&(struct conf_row){.choices = words}, word) >= 0;
 }
 
+bool conf_row_binds_if_written(const struct conf_row *row)
+{
+    static const char *const paths[] = {"services.*.restart_tries", "services.*.restart_budget",
+                                        "services.*.moves_max", "services.*.site_moves_max"};
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+        if (strcmp(row->path, paths[i]) == 0)
+            return true;
+    return false;
+}
+
 bool conf_row_is_for(const struct conf_row *row, const char *type)
 {
     if (row->only == NULL || is_among(row->only, type))

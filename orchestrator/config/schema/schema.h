@@ -123,6 +123,9 @@ const char *conf_row_types(const struct conf_row *row, char types[CONF_TYPES_SIZ
 /* Does it belong to checks of this type? */
 bool conf_row_is_for(const struct conf_row *row, const char *type);
 
+/* Does this setting bind Ephor more once it is written, even with its default value? */
+bool conf_row_binds_if_written(const struct conf_row *row);
+
 /* "a duration such as \"10s\"" */
 const char *conf_type_text(enum conf_type type);
 

@@ -10,6 +10,8 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/decide.h"
 
+enum { QUICK_START_MS = 4000 };
+
 /* The restart of a standby brings up nothing that needs other services. */
 static struct missing find_missing(const struct core *core, int32_t member, struct decision *d)
 {
@@ -113,11 +115,11 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
                            struct decision *d)
 {
     const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
     /* An instance may have answered for a moment before its command failed. */
-    bool is_from_before =
-        core_member_more(core, m)->is_restart_doubtful &&
-        m->since_ms < ledger_member_command(core, member).deadline_ms -
-                          service_settings(core_service(core, m->service))->restart_grace_ms;
+    bool is_from_before = core_member_more(core, m)->is_restart_doubtful &&
+                          m->since_ms < ledger_member_command(core, member).deadline_ms -
+                                            service_settings(s)->restart_grace_ms;
     if (m->verdict <= STATE_WARNING &&
         (is_late || (!restart_has_old_verdict(core, m) && !is_from_before) ||
          (m->rule == RULE_ORDERED && !core_member_more(core, m)->is_restart_doubtful &&
@@ -125,9 +127,14 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
         return ACTION_END_CURED;
     if (is_late)
         return end(d, "the restart did not help");
+    int64_t slow_ms = ledger_instance_of(core, member)->restarted_ms + QUICK_START_MS;
+    if (core->at_ms < slow_ms)
+        rule_wake(d, slow_ms);
+    else if (service_settings(s)->restart_grace_ms <= DEFAULT_GRACE_MS &&
+             decide_may_hand_over(core, member))
+        return end(d, "it does not serve yet after the restart");
     if (node_is_unreachable(core_node(core, m->node)))
         return end(d, "its node is no longer reachable");
-    const struct service *s = core_service(core, m->service);
     bool is_stopped_anyway =
         s->is_stopped || ((s->active == member || s->is_clone) &&
                           order_find_going_on(core, m->service, m->node).service != NONE);

@@ -55,4 +55,8 @@ bool decide_is_stuck(const struct core *core, int32_t service);
  * stop has failed there, or the node can neither be reached nor be switched off. NULL: none. */
 const char *decide_skippable_stop(const struct core *core, int32_t service);
 
+/* Has this active member failed, while a working standby only needs its addresses? Unless the file
+ * sets restart_tries, clients then wait only for a restart that is quick. */
+bool decide_may_hand_over(const struct core *core, int32_t member);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -58,6 +59,19 @@ static bool fails_only_without_login(const struct core *core, const struct membe
     return true;
 }
 
+bool decide_may_hand_over(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    if (core->rules < RULES_PLANNER || s->active != member || s->vips == NONE || s->is_tied ||
+        activity_moves_by_command(s) || settings_fix_tries(service_settings(s)) ||
+        core_member(core, member)->verdict != STATE_CRITICAL)
+        return false;
+    int32_t other = fit_best(core, service, member);
+    return other != NONE && fit_is_ready(core, other) && !site_is_other(core, other) &&
+           !move_limits_slow_down(core, s, NULL, &(struct decision){.wake_ms = NEVER_MS});
+}
+
 static const char *find_limit(const struct core *core, const struct rule_trace *trace,
                               int32_t member, struct decision *d, char text[LINE_SIZE])
 {
@@ -71,6 +85,9 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
     bool is_replaceable = has_elsewhere(core, member, d);
     if (is_replaceable && tries_max == 0)
         return _("restart_tries is 0");
+    /* Its stop would first wait for it, with systemd for up to 90 s. */
+    if (shared_cause_is_hanging(core, member) && decide_may_hand_over(core, member))
+        return _("it hangs, and another member can take its addresses at once");
     /* Another member that becomes fit later is a reason to move first. */
     int32_t head = dependency_head(core, m->service);
     rule_wake(d, fit_again_ms(core, head));

@@ -12,19 +12,25 @@
 
 /* These are the values in the source for which `written_budgets` has a bit. */
 static const char *const written_defaults[] = {"\trestart_budget=3", "\tmoves_max=6",
-                                               "\tsite_moves_max=2"};
+                                               "\tsite_moves_max=2", "\trestart_tries=1"};
+
+static size_t measure_written_default(const char *text)
+{
+    for (size_t i = 0; i < sizeof(written_defaults) / sizeof(written_defaults[0]); i++)
+        if (text[0] == '\t' && text_starts_with(text, written_defaults[i]))
+            return strlen(written_defaults[i]);
+    return 0;
+}
 
 /* Returns whether the text had any. */
 static bool remove_written_defaults(ProtobufCBinaryData *text)
 {
     size_t kept = 0, before = text->len;
-    for (size_t at = 0; at < before; at++) {
-        for (size_t i = 0;
-             i < sizeof(written_defaults) / sizeof(written_defaults[0]) && text->data[at] == '\t';
-             i++)
-            if (text_starts_with((char *)text->data + at, written_defaults[i]))
-                at += strlen(written_defaults[i]);
-        text->data[kept++] = text->data[at];
+    for (size_t at = 0; at < before;) {
+        size_t size = measure_written_default((char *)text->data + at);
+        if (size == 0)
+            text->data[kept++] = text->data[at++];
+        at += size;
     }
     text->len = kept;
     return kept < before;
