@@ -38,7 +38,8 @@ enum {
     X(allow_empty, BOOL, "allow_empty", .fallback = "false",                                       \
       .help = "Whether a service with discovered members may be scaled to zero.")                  \
     X(restart_tries, INT, "restart_tries", 0, 8, .fallback = "1",                                  \
-      .help = "Number of restarts of a member before the service moves.")                          \
+      .help = "Number of restarts of a member before the service moves. Unless it is set, "        \
+              "addresses do not wait for a slow restart.")                                         \
     X(restart_budget, INT, "restart_budget", 0, 8, .fallback = "3",                                \
       .help = "Maximum number of restarts of a member within restart_window. If neither is set, "  \
               "further restarts only come more slowly.")                                           \
