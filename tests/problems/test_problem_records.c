@@ -126,6 +126,17 @@ TEST(flapping_hides_no_outage, .rows = 4)
     ck_assert_ptr_null(strstr(pager.news, "flaps"));
 }
 
+TEST(a_long_outage_does_not_hide_the_next_one)
+{
+    flap(6, 4);
+    set_web(STATE_CRITICAL, 200);
+    set_web(STATE_OK, 6);
+    acknowledge("web");
+    int pages = pager.pages;
+    set_web(STATE_CRITICAL, 60 + NOTIFIED_S);
+    ck_assert_int_eq(pager.pages, pages + 1);
+}
+
 /* A standby that flapped is really excluded for a while, which remains a warning. */
 TEST(failures_in_a_downtime_do_not_page_after_it)
 {

@@ -166,6 +166,7 @@ TEST(a_stop_ends_an_outage_without_claiming_a_recovery)
     ck_assert(!has_incident());
     ck_assert_int_eq(pager.recoveries, 1);
     ASSERT_CONTAINS(pager.title, "is stopped on request");
+    ASSERT_CONTAINS(pager.title, "[CLOSED]");
 }
 
 TEST(the_api_names_the_author_and_the_reason)

@@ -25,7 +25,7 @@ enum notice_kind {
 struct notice_item { /* a problem; state OK: it is over */
     char object[ID_SIZE];
     enum state state;
-    bool is_abandoned; /* It is over only because it is no longer measured. */
+    bool is_abandoned; /* It is over, although nothing has recovered. */
     bool is_predicate; /* See struct problem; it also applies to `brief`. */
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];

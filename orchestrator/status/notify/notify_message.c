@@ -228,13 +228,14 @@ static void write_end(const struct notify_message *m, const struct notify_proble
     enum problem_end end = (enum problem_end)problem->course.end;
     const Ephor__ProblemRecord *record = record_of(m, problem);
     if (problem->state != STATE_OK)
-        add_text(item, "is no longer critical");
+        add_text(item, problem->state == STATE_UNKNOWN ? "can no longer be measured"
+                                                       : "is no longer critical");
     else if (end == END_RENAMED && record != NULL)
         add_text(item, "is now monitored as %s", record->successor);
     else
         add_text(item, "%s", ends[end]);
-    item->is_abandoned = problem->state == STATE_OK &&
-                         (end == END_UNMEASURED || end == END_REMOVED || end == END_RENAMED);
+    item->is_abandoned = problem->state == STATE_OK ? end != END_RECOVERED && end != END_MERGED
+                                                    : problem->state == STATE_UNKNOWN;
 }
 
 static void write_ended(const struct notify_message *m, const struct notify_problem *problem,
@@ -257,8 +258,8 @@ static void write_ended(const struct notify_message *m, const struct notify_prob
     if (item->since_wall_ms > began_ms)
         add_text(item, item->is_abandoned ? "; it had failed for %s" : " after %s",
                  text_from_age(age, sizeof(age), item->since_wall_ms - began_ms));
-    if (problem->state != STATE_OK)
-        add_text(item, ", but %s", problem->state == STATE_WARNING ? "has a warning" : "unknown");
+    if (problem->state == STATE_WARNING)
+        add_text(item, ", but has a warning");
     text_copy(item->brief, sizeof(item->brief), item->text);
     if (told->text[0] != '\0')
         add_text(item, "; the problem was \"%s\"", told->text);

@@ -100,7 +100,9 @@ static void find_reasons(const struct view *view, const struct finding *f,
         if (news->state == check_vote(named) && !problem->is_unconnected)
             problem->items = news->items.tally;
     }
-    problem->is_stale = is_seen && f->check != NONE && strcmp(newest.reason, "stale") == 0;
+    problem->is_stale =
+        f->check != NONE && ((is_seen && strcmp(newest.reason, "stale") == 0) ||
+                             check_has_lost_result(core_check(view->core, f->check)));
     problem->rests = is_seen && view_rests(view, &newest);
     /* No other service can make a certificate expire. */
     bool is_of_certificate =

@@ -178,8 +178,11 @@ static bool is_planned(const Ephor__ProblemCourse *course)
     return course->quiet == QUIET_DOWNTIME || course->quiet == QUIET_MAINTENANCE;
 }
 
+enum { PATTERN_MAX_MS = 60000 };
+
 /* Those who know that something fails again and again need not hear of each failure. One that lasts
- * twice as long as any before is no longer part of that pattern, and so it is graver. */
+ * twice as long as any before, or for a minute, is no part of such a pattern, and so it is graver.
+ */
 static void compare_outages(Ephor__ProblemCourse *next, const Ephor__ProblemCourse *last,
                             int64_t now_wall_ms)
 {
@@ -192,7 +195,8 @@ static void compare_outages(Ephor__ProblemCourse *next, const Ephor__ProblemCour
     if (next->down_wall_ms == 0 && last->down_wall_ms != 0 &&
         now_wall_ms - last->down_wall_ms > next->longest_ms)
         next->longest_ms = now_wall_ms - last->down_wall_ms;
-    if (next->gravity == GRAVITY_DOWN && now_wall_ms - next->down_wall_ms < 2 * next->longest_ms)
+    int64_t down_ms = now_wall_ms - next->down_wall_ms;
+    if (next->gravity == GRAVITY_DOWN && down_ms < 2 * next->longest_ms && down_ms < PATTERN_MAX_MS)
         next->gravity = next->peak = GRAVITY_PARTLY;
 }
 
