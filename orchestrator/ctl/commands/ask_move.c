@@ -288,7 +288,28 @@ static size_t count_left(const struct ctl *ctl, const json_t *status, bool tells
     return left;
 }
 
-static int wait_for_drain(const struct ctl *ctl)
+/* `leaving` collects the services that the drain concerns. Returns how many of them run nowhere. */
+static size_t count_down(const struct ctl *ctl, const json_t *status, json_t *leaving, bool tells)
+{
+    size_t down = 0;
+    FOR_EACH_JSON (service, json_object_get(status, "services")) {
+        const char *name = json_text(service, "name");
+        bool is_active = false;
+        if (is_active_on(service, ctl->operands[0]) || is_moving(service))
+            json_object_set_new(leaving, name, json_true());
+        FOR_EACH_JSON (member, json_object_get(service, "members"))
+            is_active |= json_flag(member, "active");
+        if (is_active || json_object_get(leaving, name) == NULL ||
+            strcmp(json_text(service, "state"), "critical") != 0)
+            continue;
+        down++;
+        if (tells)
+            out_line("%s is down: %s", name, json_text(service, "reason"));
+    }
+    return down;
+}
+
+static int wait_for_drain(const struct ctl *ctl, json_t *leaving)
 {
     int64_t start_ms = now_mono_ms(), still_ms = start_ms;
     while (now_mono_ms() - start_ms < WAIT_MAX_MS) {
@@ -297,12 +318,15 @@ static int wait_for_drain(const struct ctl *ctl)
         int code = ctl_get_about(ctl, ctl->operands[0], &status);
         if (code != CTL_OK)
             return code;
-        size_t left = count_left(ctl, status, false, &moving);
+        size_t left =
+            count_left(ctl, status, false, &moving) + count_down(ctl, status, leaving, false);
         if (moving > 0)
             still_ms = now_mono_ms();
         bool is_over = (left == 0 && moving == 0) || now_mono_ms() - still_ms > 2000;
-        if (is_over && !ctl->is_json)
+        if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
+            count_down(ctl, status, leaving, true);
+        }
         json_decref(status);
         if (is_over && left == 0 && !ctl->is_json)
             printf("no service is active on %s, after %.1f s\n", ctl->operands[0],
@@ -326,5 +350,10 @@ int ask_drain(const struct ctl *ctl)
     int code = ask_to_empty(ctl);
     if (code == CTL_OK)
         code = set_maintenance(ctl);
-    return code == CTL_OK ? wait_for_drain(ctl) : code;
+    if (code != CTL_OK)
+        return code;
+    json_t *leaving = json_object();
+    code = wait_for_drain(ctl, leaving);
+    json_decref(leaving);
+    return code;
 }
