@@ -1,5 +1,6 @@
 /* A copy of the core's state, from which ephorctl analyses failures on its own time. */
 #include "orchestrator/core/state/snapshot.h"
+#include "orchestrator/machine/former_definitions.h"
 #include "orchestrator/status/actions.h"
 #include "orchestrator/status/context.h"
 
@@ -18,13 +19,15 @@ static bool write_state(const struct feed *feed, struct buf *out)
     snapshot.roll_cluster = feed->state == NULL ? NULL : feed->state->hosts;
     snapshot.core.len = snapshot_size(machine->core);
     snapshot.core.data = malloc(snapshot.core.len);
-    if (snapshot.core.data == NULL)
-        return false;
-    snapshot_write(machine->core, snapshot.core.data);
-    char *room = buf_reserve(out, ephor__snapshot__get_packed_size(&snapshot));
+    char *room = NULL;
+    if (snapshot.core.data != NULL && former_definitions_to_snapshot(machine, &snapshot)) {
+        snapshot_write(machine->core, snapshot.core.data);
+        room = buf_reserve(out, ephor__snapshot__get_packed_size(&snapshot));
+    }
     if (room != NULL)
         buf_commit(out, ephor__snapshot__pack(&snapshot, (uint8_t *)room));
     free(snapshot.core.data);
+    free((void *)snapshot.former_definitions);
     return room != NULL;
 }
 
