@@ -12,6 +12,7 @@
 
 struct active_role { /* where a steady service runs, or leads, alone; by number */
     uint32_t service, node;
+    bool is_told; /* The log knows that its agent reports promotions. */
 };
 
 void agent_roles_forget(struct actor *actor)
@@ -32,7 +33,7 @@ void agent_roles_renumber(struct actor *actor, struct actor_node *const *by_prev
         const struct active_role role = actor->roles[i];
         if (role.node < count && by_previous[role.node] != NULL)
             actor->roles[kept++] =
-                (struct active_role){role.service, by_previous[role.node]->number};
+                (struct active_role){role.service, by_previous[role.node]->number, role.is_told};
     }
     actor->role_count = kept;
 }
@@ -64,8 +65,11 @@ void agent_roles_take(struct actor *actor, const Ephor__Roles *roles)
     size_t count = roles->n_services < roles->n_nodes ? roles->n_services : roles->n_nodes;
     struct active_role *list = calloc(count + 1, sizeof(*list));
     PRE(list != NULL);
-    for (size_t i = 0; i < count; i++)
-        list[i] = (struct active_role){roles->services[i], roles->nodes[i]};
+    for (size_t i = 0, told = 0; i < count; i++) {
+        bool is_told = told < roles->n_telling && roles->telling[told] == roles->services[i];
+        list[i] = (struct active_role){roles->services[i], roles->nodes[i], is_told};
+        told += is_told;
+    }
     free(actor->roles);
     actor->roles = list;
     actor->role_count = count;
@@ -104,12 +108,13 @@ Ephor__AgentRole agent_role_of(const struct actor *actor, size_t member)
     Ephor__Service *service = actor_service_of(actor, member);
     const Ephor__Action *promote = service->promote;
     bool is_here = is_active(actor, finding);
+    bool has_led = finding->has_led || find_role(actor, finding->service)->is_told;
     if (service->run == EPHOR__RUN_MODE__ACTIVE_ONLY)
         role = is_here ? role : EPHOR__AGENT_ROLE__ROLE_STOPPED;
     else if (promote != NULL && ocf_is_agent(promote->argv, promote->n_argv))
-        role = !is_here           ? EPHOR__AGENT_ROLE__ROLE_STANDBY
-               : finding->has_led ? EPHOR__AGENT_ROLE__ROLE_STILL_PROMOTED
-                                  : EPHOR__AGENT_ROLE__ROLE_PROMOTED;
+        role = !is_here  ? EPHOR__AGENT_ROLE__ROLE_STANDBY
+               : has_led ? EPHOR__AGENT_ROLE__ROLE_STILL_PROMOTED
+                         : EPHOR__AGENT_ROLE__ROLE_PROMOTED;
     ephor__service__free_unpacked(service, NULL);
     return role;
 }

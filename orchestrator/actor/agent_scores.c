@@ -49,6 +49,7 @@ static void send_score(struct actor_node *node, size_t member)
     Ephor__Readiness ready = EPHOR__READINESS__INIT;
     score.score = finding->score;
     score.copies = finding->copies;
+    score.has_led = finding->has_led;
     report.service = service->name;
     report.score = &score;
     ready.node = node->name;
@@ -104,6 +105,17 @@ void agent_scores_read(struct actor_node *node, size_t member, const char *text)
         send_score(node, member);
     }
     finding->awaits_score = false;
+}
+
+/* A restart before the next monitor would forget that the agent reports promotions. */
+void agent_scores_note_role(struct actor *actor, size_t member)
+{
+    struct finding *finding = member < actor->member_count ? &actor->findings[member] : NULL;
+    if (finding == NULL || !finding->is_scored || is_reported(actor, member) ||
+        !is_all_logged(&actor->nodes[finding->node]))
+        return;
+    finding->scored_role = (uint8_t)agent_role_of(actor, member);
+    send_score(&actor->nodes[finding->node], member);
 }
 
 void agent_scores_note_sole(struct actor *actor, const struct pending_order *command)

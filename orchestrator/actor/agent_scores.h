@@ -14,4 +14,7 @@ void agent_scores_read(struct actor_node *node, size_t member, const char *text)
 /* A command has found the member promoted, and without a current replica. */
 void agent_scores_note_sole(struct actor *actor, const struct pending_order *command);
 
+/* Call this after a monitor has ended, which may have shown the role of the member. */
+void agent_scores_note_role(struct actor *actor, size_t member);
+
 #endif

@@ -91,6 +91,7 @@ void remote_check_report_end(struct actor *actor, struct remote_check *remote_ch
         bool is_same = remote_check->role == agent_role_of(actor, remote_check->member);
         done.role = is_same ? remote_check->role : EPHOR__AGENT_ROLE__ROLE_ANY;
         agent_role_note(actor, remote_check->member, (int)remote_check->status);
+        agent_scores_note_role(actor, remote_check->member);
     }
     send_done(actor, remote_check, &done);
 }

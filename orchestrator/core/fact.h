@@ -106,6 +106,7 @@ struct member_ready { /* of the member of this service on one node, as that node
     const char *warning; /* NULL: It is unchanged. */
     enum bgp_state bgp;
     bool is_of_agent; /* The report has only the following. */
+    bool has_led;     /* Its monitor has said that it is promoted. */
     uint32_t score;
     enum copies copies;
 };

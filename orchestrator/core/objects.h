@@ -309,8 +309,9 @@ enum instance_state { /* Is a member active although Ephor has not made it so? S
 
 enum monitor { MONITOR_UNASKED, MONITOR_NONE, MONITOR_AGENT };
 
-/* Has a member shown signs of life between a boot and the first command of Ephor? */
-enum since_boot { SINCE_BOOT_SETTLED, SINCE_BOOT_SILENT, SINCE_BOOT_ANSWERED, SINCE_BOOT_COUNT };
+/* May a member run although its checks fail? That is so if it answers after a boot, or if what it
+ * requires turns out to run on its node. The next command of Ephor ends the suspicion. */
+enum suspicion { SUSPICION_NONE, SUSPICION_BOOTED, SUSPICION_RAISED, SUSPICION_COUNT };
 
 struct member_probe {
     uint64_t order;          /* of the open probe; 0: There is none. */
@@ -319,7 +320,7 @@ struct member_probe {
     struct budget stops;     /* of instances that it has started by itself */
     uint8_t instance;        /* enum instance_state */
     uint8_t monitor;         /* enum monitor */
-    uint8_t since_boot;      /* enum since_boot */
+    uint8_t suspicion;       /* enum suspicion */
     bool has_address;        /* Its node has an address of the service that Ephor has not added. */
     bool is_new;             /* No decision has seen that instance or address yet. */
     bool has_booted;         /* It is the active member, and was not seen to run since a boot. */
@@ -455,7 +456,8 @@ struct service_more {
     STRUCT_GROUP(state, {
         struct onset onset;
         struct stop_request stop;
-        bool is_resting; /* It was stopped on request, and its next start is not over. */
+        bool tells_roles; /* Its agent has reported a promotion, so one that it omits is lost. */
+        bool is_resting;  /* It was stopped on request, and its next start is not over. */
         struct budget moves;
         int64_t moved_ms;        /* of the last move; 0: never */
         int32_t after_member;    /* the target of the last move, while its hook runs */

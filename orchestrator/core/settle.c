@@ -6,6 +6,7 @@
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/life_cycle.h"
 #include "orchestrator/core/past/past.h"
@@ -179,6 +180,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
             stale_dependents(core, service);
             if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
                 stale_tied(core);
+            if (state == STATE_CRITICAL && s->has_users)
+                restart_note_outage(core, service);
         }
         bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
         onset_note_service(core, s, state);

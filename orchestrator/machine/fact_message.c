@@ -158,6 +158,7 @@ static bool ready_from_message(const Ephor__Readiness *m, struct fact *fact,
         if (score->copies > COPIES_REPLICATED)
             return false;
         members[i].is_of_agent = true;
+        members[i].has_led = score->has_led;
         members[i].score = score->score;
         members[i].copies = (enum copies)score->copies;
     }

@@ -1,5 +1,6 @@
 /* ORDERED under the planner, also if commands fail. */
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "tests/plan/stack.h"
 
 #define STOPS "stop web n1, stop app n1, "
@@ -205,4 +206,33 @@ TEST(after_a_boot_nothing_starts_on_an_old_result)
     expect(STOPS "restart files n1, ");
     bench_say(&b, 1, FILES_N1, STATE_OK);
     ck_assert(text_starts_with(stack_carry_out(), "start app n1, "));
+}
+
+/* Answers the open probe of this member on n2, which finds it running. */
+static void find_on_n2(int32_t member)
+{
+    uint64_t order = probe_of(b.core, member)->order;
+    const char *name = service_name(service(core_member(b.core, member)->service));
+    ck_assert_uint_ne(order, 0);
+    bench_take(
+        &b, (struct fact){.kind = FACT_OUTCOME,
+                          .outcome = {ORDER_PROBE, order, name, "n2", RESULT_DONE, PROBE_ACTIVE}});
+}
+
+TEST(a_stack_that_a_standby_has_started_is_stopped_from_the_top, .rows = 2)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = _i ? "stop app n2, " : "";
+    for (int32_t i = WEB_N2; i < MEMBERS; i += 2) {
+        struct member_probe *probe = &core_change_member(b.core, core_member(b.core, i))->probe;
+        probe->monitor = MONITOR_AGENT;
+        probe->begun_ms = b.at_ms;
+    }
+    bench_wait(&b, 1000);
+    bench_say(&b, 1, FILES_N2, STATE_WARNING);
+    find_on_n2(FILES_N2);
+    find_on_n2(APP_N2);
+    find_on_n2(WEB_N2);
+    expect(_i ? "stop web n2, stop app n2, " : "stop web n2, stop app n2, stop files n2, ");
+    expect_all_on(0);
 }

@@ -43,6 +43,16 @@ static void report(const char *node, uint32_t score, enum copies copies)
     bench_take(&b, (struct fact){.kind = FACT_READY, .ready = {1, node, &member, 1}});
 }
 
+TEST(the_log_remembers_that_the_agent_reports_promotions)
+{
+    struct member_ready member = {.service = "web", .is_of_agent = true, .has_led = true};
+    ck_assert(!core_service_more(b.core, core_service(b.core, 0))->tells_roles);
+    bench_take(&b, (struct fact){.kind = FACT_READY, .ready = {1, "n1", &member, 1}});
+    report("n1", SCORE_UNSET, COPIES_UNKNOWN);
+    ck_assert(bench_adopt(&b, &draft));
+    ck_assert(core_service_more(b.core, core_service(b.core, 0))->tells_roles);
+}
+
 static const struct {
     uint32_t second, third;
     int32_t best;

@@ -292,6 +292,10 @@ TEST(test_resource_agents_are_expected_to_know_their_role)
     agent_roles_take(&actor, &roles);
     ck_assert_int_eq(agent_role_of(&actor, 0), EPHOR__AGENT_ROLE__ROLE_PROMOTED);
     ck_assert_int_eq(agent_role_of(&actor, 1), EPHOR__AGENT_ROLE__ROLE_STANDBY);
+    roles.telling = &service; /* The log remembers what an earlier actor has seen. */
+    roles.n_telling = 1;
+    agent_roles_take(&actor, &roles);
+    ck_assert_int_eq(agent_role_of(&actor, 0), EPHOR__AGENT_ROLE__ROLE_STILL_PROMOTED);
     web.run = EPHOR__RUN_MODE__ACTIVE_ONLY;
     adopt_program((char *)(uintptr_t)"/bin/sh");
     agent_roles_take(&actor, &roles);

@@ -44,6 +44,8 @@ bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t forme
             has_any = true;
         }
     }
+    if (core_service_more(core, s)->tells_roles) /* Another agent may not. */
+        core_change_service(core, core_service(core, service))->tells_roles = false;
     stale_service(core, service);
     return has_any;
 }

@@ -146,6 +146,21 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
         instance->failed_halts++;
 }
 
+void restart_note_outage(struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i;
+         !ledger_is_moving(core_service(core, service)) && (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
+            if (ledger_instance_of(core, m)->failed_halts > 0 &&
+                ledger_instance_of(core, m)->halt_again_ms > core->at_ms)
+                core_change_member(core, core_member(core, m))->instance.halt_again_ms =
+                    core->at_ms;
+    }
+}
+
 /* A person or a boot has started it again. What keeps doing so is not fought at the pace of the
  * checks. A result from just after the stop may have been on its way, and has to last. */
 static bool note_own_start(struct core *core, int32_t member, int64_t *wake_ms,

@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 /* Another cluster manager may start it again each time, and Ephor does not fight that. */
 enum { STOPS_MAX = 3, STOPS_WINDOW_MS = 3600000 };
@@ -290,22 +291,37 @@ static bool is_being_left(const struct core *core, int32_t member)
     return ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
 }
 
+static bool requires_directly(const struct core *core, int32_t user, int32_t base)
+{
+    for (int32_t i = NONE; (i = dependency_next(core, user, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (i == base)
+            return true;
+    return false;
+}
+
+/* A failed stop is no stop, so it holds the instances beneath it. */
+static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
+{
+    int32_t user = core_member(core, member)->service;
+    bool is_stray = is_being_probed(core, member) || is_surplus(core, member);
+    if (core->rules < RULES_PLANNER)
+        return is_stray && find_obstacle(core, member) == NULL &&
+               requires_directly(core, user, base);
+    bool is_stuck = instance_of(core, member) == INSTANCE_FOUND &&
+                    core_member_more(core, core_member(core, member))->failed_stops > 0;
+    return (is_stray || ledger_needs_stop(core, member) || is_being_left(core, member)) &&
+           (is_stuck || find_obstacle(core, member) == NULL) && user != base &&
+           tie_walk_find_first(core, user, base) != NONE;
+}
+
 static bool awaits_dependant(const struct core *core, const struct member *m)
 {
     if (!core_service(core, m->service)->is_tied)
         return false;
     for (int32_t i = core_node(core, m->node)->members; i != NONE;
-         i = core_member(core, i)->next_on_node) {
-        bool is_left_over =
-            core->rules >= RULES_PLANNER && (ledger_needs_stop(core, i) || is_being_left(core, i));
-        if ((!is_being_probed(core, i) && !is_surplus(core, i) && !is_left_over) ||
-            find_obstacle(core, i) != NULL)
-            continue;
-        for (int32_t s = NONE; (s = dependency_next(core, core_member(core, i)->service,
-                                                    DEPENDENCY_REQUIRES, s)) != NONE;)
-            if (s == m->service)
-                return true;
-    }
+         i = core_member(core, i)->next_on_node)
+        if (is_in_the_way(core, i, m->service))
+            return true;
     return false;
 }
 

@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -71,6 +72,32 @@ static void renew_finding(struct core *core, int32_t member)
         change(core, member)->is_new = true;
 }
 
+/* ORDERED: whatever has started this instance may have started its dependants, too, and their next
+ * checks would come after its stop. */
+static void suspect_dependants(struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, m->service, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        int32_t user = dependency_member_on(core, i, m->node);
+        if (user == NONE || !probe_applies(core, i) || s->is_observed || ledger_involves(s, user) ||
+            probe_is_positive(core, user))
+            continue;
+        struct member_probe *p = change(core, user);
+        if (p->monitor == MONITOR_AGENT) {
+            p->instance = INSTANCE_UNPROBED;
+            p->due_ms = p->order == 0 ? core->at_ms : p->due_ms;
+        } else if (s->run == RUN_ACTIVE && p->monitor == MONITOR_NONE) {
+            p->instance = INSTANCE_POSSIBLE;
+            p->suspicion = SUSPICION_RAISED;
+        } else {
+            p->suspicion = SUSPICION_RAISED;
+        }
+    }
+}
+
 static void set_instance(struct core *core, int32_t member, enum instance_state instance,
                          struct effects *effects)
 {
@@ -89,6 +116,9 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
                                          : "is promoted, although Ephor has not promoted it");
     p->instance = (uint8_t)instance;
     p->is_new = instance == INSTANCE_FOUND;
+    if (p->is_new && core->rules >= RULES_PLANNER && s->has_users && !s->is_observed &&
+        s->active != NONE && s->active != member)
+        suspect_dependants(core, member);
     if (p->is_new)
         renew_finding(core, dependency_member_on(core, dependency_head(core, m->service), m->node));
     note_change(core, member);
@@ -118,7 +148,7 @@ static enum instance_state judge_by_checks(const struct core *core, int32_t memb
         (known != INSTANCE_UNPROBED || core->at_ms < probe_of(core, member)->begun_ms + PLACING_MS))
         return known;
     bool is_stuck = probe_is_positive(core, member) && core_member_more(core, m)->failed_stops > 0;
-    return is_first || is_stuck || probe_of(core, member)->since_boot == SINCE_BOOT_ANSWERED
+    return is_first || is_stuck || probe_of(core, member)->suspicion == SUSPICION_RAISED
                ? INSTANCE_POSSIBLE
                : INSTANCE_ABSENT;
 }
@@ -337,16 +367,16 @@ int64_t probe_next_ms(const struct core *core, int32_t service)
 
 void probe_note_answer(struct core *core, int32_t member)
 {
-    if (probe_of(core, member)->since_boot != SINCE_BOOT_SILENT)
+    if (probe_of(core, member)->suspicion != SUSPICION_BOOTED)
         return;
-    change(core, member)->since_boot = SINCE_BOOT_ANSWERED;
+    change(core, member)->suspicion = SUSPICION_RAISED;
     note_change(core, member);
 }
 
 static void note_command(struct core *core, int32_t member)
 {
-    if (probe_of(core, member)->since_boot != SINCE_BOOT_SETTLED)
-        change(core, member)->since_boot = SINCE_BOOT_SETTLED;
+    if (probe_of(core, member)->suspicion != SUSPICION_NONE)
+        change(core, member)->suspicion = SUSPICION_NONE;
 }
 
 void probe_note_start(struct core *core, int32_t member, struct effects *effects)
@@ -456,7 +486,7 @@ void probe_note_boot(struct core *core, int32_t node)
             change(core, i)->monitor = MONITOR_NONE;
         } else if (core->rules >= RULES_PLANNER) {
             change(core, i)->begun_ms = core->at_ms;
-            change(core, i)->since_boot = SINCE_BOOT_SILENT;
+            change(core, i)->suspicion = SUSPICION_BOOTED;
             change(core, i)->has_booted =
                 core_service(core, core_member(core, i)->service)->has_users;
         }

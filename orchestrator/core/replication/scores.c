@@ -58,6 +58,8 @@ void scores_apply(struct core *core, int32_t member, const struct member_ready *
                     was_withdrawn ? "no longer forbids" : "forbids");
     if (more_of(core, member)->score != report->score)
         core_change_member(core, m)->score = report->score;
+    if (report->has_led && core->rules >= RULES_PLANNER)
+        core_change_service(core, core_service(core, m->service))->tells_roles = true;
     apply_copies(core, member, report->copies, effects);
     stale_service(core, m->service);
 }

@@ -29,11 +29,12 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
         core_change_member(core, m)->instance = instance;
 }
 
-static void visit_stop(struct visit *v, struct core *core, struct service *s)
+static void visit_service(struct visit *v, struct core *core, struct service *s)
 {
     struct stop_request stop = core_service_more(core, s)->stop;
     bool is_resting = core_service_more(core, s)->is_resting;
-    bool has_any = stop.since_ms != 0 || is_resting;
+    bool tells_roles = core_service_more(core, s)->tells_roles;
+    bool has_any = stop.since_ms != 0 || is_resting || tells_roles;
     visit_bool(v, &has_any);
     if (!has_any)
         return;
@@ -41,10 +42,12 @@ static void visit_stop(struct visit *v, struct core *core, struct service *s)
     visit_text(v, stop.author, sizeof(stop.author));
     visit_text(v, stop.reason, sizeof(stop.reason));
     visit_bool(v, &is_resting);
+    visit_bool(v, &tells_roles);
     if (v->mode != VISIT_READ)
         return;
     core_change_service(core, s)->stop = stop;
     core_change_service(core, s)->is_resting = is_resting;
+    core_change_service(core, s)->tells_roles = tells_roles;
 }
 
 struct visit snapshot_visit_ledger(struct visit v, struct core *core)
@@ -53,7 +56,7 @@ struct visit snapshot_visit_ledger(struct visit v, struct core *core)
     for (int32_t i = 0; i < core_member_count(core); i++)
         visit_instance(&v, core, core_member(core, i));
     for (int32_t i = 0; i < core_service_count(core); i++)
-        visit_stop(&v, core, core_service(core, i));
+        visit_service(&v, core, core_service(core, i));
     for (int32_t i = 0; i < core_node_count(core); i++)
         visit_u8(&v, &core_node(core, i)->power, POWER_COUNT);
     return v;

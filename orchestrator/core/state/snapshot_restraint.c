@@ -47,7 +47,7 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &probe.was_down);
     if (core->rules >= RULES_PLANNER) {
         visit_bool(v, &probe.has_booted);
-        visit_u8(v, &probe.since_boot, SINCE_BOOT_COUNT);
+        visit_u8(v, &probe.suspicion, SUSPICION_COUNT);
     }
     visit_text(v, probe.failure, sizeof(probe.failure));
     if (v->mode == VISIT_READ)

@@ -456,7 +456,7 @@ void peers_send_orders(struct quorum *q, bool always)
     const struct core *core = quorum_newest(q)->core;
     bool keeps_leases =
         q->is_leading || (always && (q->pair.is_leaderless || engine_fresh_since(q->engine) > 0));
-    peers_send_former_agents(q);
+    peers_send_urgent_roles(q);
     if (q->actor.link == NULL || !keeps_leases || core == NULL)
         return;
     struct order_list list = {.quorum = q};
@@ -519,24 +519,27 @@ void peers_send_roles(struct quorum *q)
     if (q->actor.link == NULL || core == NULL)
         return;
     size_t room = (size_t)core_service_count(core) + 1;
-    roles.services = calloc(2 * room, sizeof(roles.services[0]));
+    roles.services = calloc(3 * room, sizeof(roles.services[0]));
     if (roles.services == NULL)
         return;
     roles.nodes = roles.services + room;
+    roles.telling = roles.nodes + room;
     for (int32_t i = 0; i < core_service_count(core); i++) {
         const struct service *s = core_service(core, i);
         if (!has_role(s))
             continue;
         roles.services[roles.n_services++] = (uint32_t)i;
         roles.nodes[roles.n_nodes++] = (uint32_t)core_member(core, s->active)->node;
+        if (core_service_more(core, s)->tells_roles)
+            roles.telling[roles.n_telling++] = (uint32_t)i;
     }
     bool is_whole = q->catch_up.is_running || list_former_agents(quorum_newest(q), &roles);
     uint64_t seed =
         XXH3_64bits_withSeed(roles.outdated_members, roles.n_outdated_members * sizeof(uint32_t),
                              q->machine.policy_index);
     /* with their number: the first service on the first node is all zeros, like none */
-    uint64_t digest = XXH3_64bits_withSeed(roles.services, 2 * room * sizeof(roles.services[0]),
-                                           seed + roles.n_services);
+    uint64_t digest = XXH3_64bits_withSeed(roles.services, 3 * room * sizeof(roles.services[0]),
+                                           seed + roles.n_services + room * roles.n_telling);
     digest = (digest & ~(uint64_t)ROLES_HAVE_FORMER) | ROLES_SENT |
              (roles.n_former_agents > 0 ? ROLES_HAVE_FORMER : 0);
     if (is_whole && digest != q->roles_digest)
@@ -547,10 +550,14 @@ void peers_send_roles(struct quorum *q)
     free(roles.services);
 }
 
-/* Roles are sent with the next beat, but a monitor with the wrong agent would fail until then. */
-void peers_send_former_agents(struct quorum *q)
+/* Roles are sent with the next beat, but a monitor with the wrong agent would fail until then. One
+ * that runs after a failed demotion has to know the role as well. */
+void peers_send_urgent_roles(struct quorum *q)
 {
-    if (quorum_newest(q)->former_definitions.count > 0 ||
+    bool has_moved = q->machine.core != NULL && q->roles_moves != q->machine.core->moves;
+    if (has_moved)
+        q->roles_moves = q->machine.core->moves;
+    if (has_moved || quorum_newest(q)->former_definitions.count > 0 ||
         (q->roles_digest & ROLES_HAVE_FORMER) != 0)
         peers_send_roles(q);
 }
