@@ -35,6 +35,7 @@ static struct {
         int64_t due_ms, reported_ms;
         uint64_t changes;
         int repeats;
+        bool has_reported;
     } readers[GEN_SERVICES];
 } checker;
 
@@ -253,9 +254,11 @@ void core_checker_read_positions(struct core_cluster *c, int32_t s, uint64_t ord
     reader->repeats =
         order != 0 || is_stalled || reader->changes != c->w->changes ? 2 : reader->repeats - 1;
     reader->changes = c->w->changes;
-    if (reader->repeats <= 0 && c->w->now_ms < reader->reported_ms + REFRESH_MS)
+    if (reader->has_reported && reader->repeats <= 0 &&
+        c->w->now_ms < reader->reported_ms + REFRESH_MS)
         return;
     reader->reported_ms = c->w->now_ms;
+    reader->has_reported = true;
     text_format(service, sizeof(service), "s%d", s + 1);
     report.controller = 1;
     report.service = service;

@@ -261,7 +261,8 @@ void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)
 {
     int32_t s = j->w->owners[address];
     const struct gen_instance *instance = &j->w->instances[s][node];
-    if (address == j->w->role_address[s] && !instance->is_armed)
+    /* The fence that is switching its node off has been judged already. */
+    if ((address == j->w->role_address[s] && !instance->is_armed) || j->nodes[node].is_fenced)
         return;
     if (gen_serves_on(j->w, &j->w->lasting, s, node) &&
         gen_excuse(j, EXCEPTION_UNEXTENDED,
