@@ -25,6 +25,7 @@
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
@@ -180,7 +181,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
             stale_dependents(core, service);
             if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
                 stale_tied(core);
-            if (state == STATE_CRITICAL && s->has_users)
+            if (state == STATE_CRITICAL && s->has_users &&
+                (s->back_ms == 0 || core->at_ms >= s->back_ms + OUTAGE_PAUSE_MS))
                 restart_note_outage(core, service);
         }
         bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
