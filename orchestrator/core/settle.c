@@ -135,6 +135,28 @@ static void list_settled(struct effects *effects, int32_t service)
         effects->settled[effects->settled_count - 1] = service;
 }
 
+static void change_verdict(struct core *core, int32_t service, enum state state)
+{
+    struct service *s = core_service(core, service);
+    if (s->verdict == STATE_CRITICAL)
+        s->back_ms = core->at_ms;
+    if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL) {
+        stale_dependents(core, service);
+        if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
+            stale_tied(core);
+        if (state == STATE_CRITICAL && s->has_users &&
+            (s->back_ms == 0 || core->at_ms >= s->back_ms + OUTAGE_PAUSE_MS))
+            restart_note_outage(core, service);
+    }
+    bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
+    onset_note_service(core, s, state);
+    s->verdict = (uint8_t)state;
+    core->is_to_diagnose = true;
+    if (has_recovered)
+        shared_cause_note_recovery(core, s->state_since_ms);
+    s->state_since_ms = core->at_ms;
+}
+
 /* Returns whether anything moved. */
 static bool settle_service(struct core *core, int32_t service, struct effects *effects)
 {
@@ -174,25 +196,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
                            ? watch_empty(core, s)
                            : service_state_judge(core, service);
     state = stop_request_review(core, service, state);
-    if (state != s->verdict) {
-        if (s->verdict == STATE_CRITICAL)
-            s->back_ms = core->at_ms;
-        if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL) {
-            stale_dependents(core, service);
-            if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
-                stale_tied(core);
-            if (state == STATE_CRITICAL && s->has_users &&
-                (s->back_ms == 0 || core->at_ms >= s->back_ms + OUTAGE_PAUSE_MS))
-                restart_note_outage(core, service);
-        }
-        bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
-        onset_note_service(core, s, state);
-        s->verdict = (uint8_t)state;
-        core->is_to_diagnose = true;
-        if (has_recovered)
-            shared_cause_note_recovery(core, s->state_since_ms);
-        s->state_since_ms = core->at_ms;
-    }
+    if (state != s->verdict)
+        change_verdict(core, service, state);
     wake_by(s, pool_ms);
     wake_by(s, site_watch(core, s));
     return moved;

@@ -1,9 +1,6 @@
 /* What boots and new policies mean for the instances. */
 #include "orchestrator/core/ledger/ledger.h"
 
-#include "orchestrator/core/ledger/move_record.h"
-#include "orchestrator/core/ledger/restart_record.h"
-#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 
 /* A definition that has never worked is being corrected, and so is that of a clone whose stop has
@@ -72,21 +69,6 @@ void ledger_note_boot(struct core *core, int32_t member)
         core_change_member(core, m)->failed_stops = 0;
     }
     stale_service(core, m->service);
-}
-
-void ledger_withdraw_starts(struct core *core, int32_t node, struct effects *effects)
-{
-    for (int32_t i = core_node(core, node)->members; i != NONE && core->rules >= RULES_PLANNER;
-         i = core_member(core, i)->next_on_node) {
-        struct member *m = core_member(core, i);
-        const struct service *s = core_service(core, m->service);
-        if (dependency_next(core, m->service, DEPENDENCY_REQUIRES, NONE) == NONE)
-            continue;
-        if (m->step == STEP_RESTARTING)
-            restart_set_step(core, m, STEP_IDLE, 0);
-        if (s->phase == PHASE_STARTING && s->target == i)
-            move_note_failure(core, m->service, "it has restarted", effects);
-    }
 }
 
 void ledger_forget_definition(struct core *core, int32_t member)

@@ -170,10 +170,6 @@ bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t forme
 /* Its node has booted, so nothing runs there that Ephor has started. */
 void ledger_note_boot(struct core *core, int32_t member);
 
-/* ORDERED: a node that has booted would carry out an open start again, although what that requires
- * has ended with the boot. */
-void ledger_withdraw_starts(struct core *core, int32_t node, struct effects *effects);
-
 /* Nothing runs on this member any more, or its definition is the active one again. */
 void ledger_forget_definition(struct core *core, int32_t member);
 

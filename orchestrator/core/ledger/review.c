@@ -6,6 +6,7 @@
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/recovery/steady.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 
 static int64_t sooner(int64_t a, int64_t b)
@@ -92,3 +93,18 @@ const struct life_cycle ledger_life_cycle = {
     .begin_move = begin_move,
     .begin_restart = begin_restart,
 };
+
+void ledger_withdraw_starts(struct core *core, int32_t node, struct effects *effects)
+{
+    for (int32_t i = core_node(core, node)->members; i != NONE && core->rules >= RULES_PLANNER;
+         i = core_member(core, i)->next_on_node) {
+        struct member *m = core_member(core, i);
+        const struct service *s = core_service(core, m->service);
+        if (dependency_next(core, m->service, DEPENDENCY_REQUIRES, NONE) == NONE)
+            continue;
+        if (m->step == STEP_RESTARTING)
+            restart_set_step(core, m, STEP_IDLE, 0);
+        if (s->phase == PHASE_STARTING && s->target == i)
+            move_note_failure(core, m->service, "it has restarted", effects);
+    }
+}

@@ -7,4 +7,8 @@
 
 extern const struct life_cycle ledger_life_cycle;
 
+/* ORDERED: a node that has booted would carry out an open start again, although what that requires
+ * has ended with the boot. */
+void ledger_withdraw_starts(struct core *core, int32_t node, struct effects *effects);
+
 #endif

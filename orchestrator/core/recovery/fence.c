@@ -4,7 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
-#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/review.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/data_hold.h"
