@@ -133,6 +133,8 @@ def one_controller_becomes_three(lab):
                if line["event"] == "decision" and "move from" in line["text"]],
           "the service was moved because controllers died")
     cluster.agree()
+    wait_for("the restarted controllers have checked n2 again", lambda: all(
+        m["fit"] or m["active"] for s in cluster.leader().json("status")["services"] for m in s["members"]))
     follower = cluster.follower()
     follower.ctl("failover", "web", "--to", "n2", "--yes", "--wait")
     cluster.service_is("n2")
