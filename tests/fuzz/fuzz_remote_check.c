@@ -117,6 +117,11 @@ void agent_scores_read(struct actor_node *node, size_t member, const char *text)
     (void)node, (void)member, (void)text;
 }
 
+void agent_scores_note_role(struct actor *actor, size_t member)
+{
+    (void)actor, (void)member;
+}
+
 void fence_devices_run(struct actor *actor)
 {
     (void)actor;
