@@ -71,10 +71,6 @@ static struct age count_unread_time(const struct core *core, const struct replic
         end_ms = m->since_ms;
     if (!is_unseen && node_is_unreachable(node) && node->reach_since_ms < end_ms)
         end_ms = node->reach_since_ms;
-    /* It has failed ever since it came back into sight. */
-    if (is_unseen && node_is_reached(node) && m->verdict == STATE_CRITICAL &&
-        m->since_ms < node->reach_since_ms && node->reach_since_ms < end_ms)
-        end_ms = node->reach_since_ms;
     /* It has been a standby since its boot. What it wrote unseen before that may still be on its
      * disk, unless its position shows otherwise. */
     if (r->away_ms >= r->seen_ms && r->away_ms != 0 && r->away_ms < end_ms &&
