@@ -147,7 +147,6 @@ struct quorum {
     uint32_t leads_unheard; /* how often it was told that we lead, without an answer */
     uint64_t orders_digest; /* of what the actor was last told */
     uint64_t roles_digest;  /* likewise; 0: it was told nothing */
-    uint64_t roles_moves;   /* The core had counted so many moves when it last sent them. */
     struct retired retired; /* It has the providers of retired VIPs. */
 };
 

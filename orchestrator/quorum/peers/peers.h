@@ -19,10 +19,10 @@ void peers_send_lead(struct quorum *quorum);
 void peers_send_new_pauses(struct quorum *q); /* A script may delete an address at once. */
 void peers_renew_lead(struct quorum *q);      /* A follower sends it only if it has changed. */
 void peers_send_orders(struct quorum *quorum, bool always);
-void peers_send_urgent_roles(struct quorum *quorum); /* with the roles, if there are any */
-void peers_send_roles(struct quorum *quorum);        /* to the actor, if they changed */
-void peers_send_policy(struct quorum *quorum);       /* to checkers and actor */
-void peers_send_graft(struct quorum *q);             /* The same after a change by discovery. */
+void peers_send_former_agents(struct quorum *quorum); /* with the roles, if there are any */
+void peers_send_roles(struct quorum *quorum);         /* to the actor, if they changed */
+void peers_send_policy(struct quorum *quorum);        /* to checkers and actor */
+void peers_send_graft(struct quorum *q);              /* The same after a change by discovery. */
 void peers_send_policy_to(struct quorum *quorum, struct peer *peer);
 void peers_send_journal(struct quorum *quorum);    /* to status: its newest lines */
 void peers_send_assignment(struct quorum *quorum); /* to checkers: who runs what, if it changed */

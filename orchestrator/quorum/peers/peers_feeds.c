@@ -270,7 +270,7 @@ static void send_policy(struct quorum *q, struct peer *peer, bool is_graft)
     link_send(peer->link, MESSAGE_OF(ADOPTED, adopted, &adopted), policy->fd);
     if (peer->role == EPHOR__ROLE__ACTOR) {
         q->roles_digest = 0; /* it has forgotten them */
-        peers_send_urgent_roles(q);
+        peers_send_former_agents(q);
     }
     if (adopted.assignment != NULL)
         assignments_free(&assignments);

@@ -456,7 +456,7 @@ void peers_send_orders(struct quorum *q, bool always)
     const struct core *core = quorum_newest(q)->core;
     bool keeps_leases =
         q->is_leading || (always && (q->pair.is_leaderless || engine_fresh_since(q->engine) > 0));
-    peers_send_urgent_roles(q);
+    peers_send_former_agents(q);
     if (q->actor.link == NULL || !keeps_leases || core == NULL)
         return;
     struct order_list list = {.quorum = q};
@@ -550,14 +550,10 @@ void peers_send_roles(struct quorum *q)
     free(roles.services);
 }
 
-/* Roles are sent with the next beat, but a monitor with the wrong agent would fail until then. One
- * that runs after a failed demotion has to know the role as well. */
-void peers_send_urgent_roles(struct quorum *q)
+/* Roles are sent with the next beat, but a monitor with the wrong agent would fail until then. */
+void peers_send_former_agents(struct quorum *q)
 {
-    bool has_moved = q->machine.core != NULL && q->roles_moves != q->machine.core->moves;
-    if (has_moved)
-        q->roles_moves = q->machine.core->moves;
-    if (has_moved || quorum_newest(q)->former_definitions.count > 0 ||
+    if (quorum_newest(q)->former_definitions.count > 0 ||
         (q->roles_digest & ROLES_HAVE_FORMER) != 0)
         peers_send_roles(q);
 }
