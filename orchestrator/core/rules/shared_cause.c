@@ -188,12 +188,12 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *s)
 /* ---------------------------------------------------------------- rule 40: one restart as a test
  */
 
-/* Where nothing listens, a restart interrupts no client and is the only cure. */
 bool shared_cause_is_hanging(const struct core *core, int32_t member)
 {
     return symptom_of(core, core_member(core, member)) == CAUSE_HUNG;
 }
 
+/* Where nothing listens, a restart interrupts no client and is the only cure. */
 bool shared_cause_is_refusing(const struct core *core, int32_t member)
 {
     return symptom_of(core, core_member(core, member)) == CAUSE_REFUSED;
