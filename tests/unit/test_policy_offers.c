@@ -1,5 +1,8 @@
 /* Policies on their way into the log: what is proposed, and what is refused before anything is
  * written. */
+#include "orchestrator/machine/policy/policy_forms.h"
+#include "orchestrator/machine/policy/policy_source.h"
+#include "orchestrator/proto/compressed.h"
 #include "tests/unit/policy_offers_fixture.h"
 
 TEST(test_a_new_feature_waits_for_all_controllers, .first = LONG_INTERFACE,
@@ -311,6 +314,55 @@ TEST(test_a_changed_login_waits_for_the_other_controllers)
     login_tests_watch(&q);
     commit();
     ck_assert(answer.is_accepted);
+}
+
+static void offer_bytes(ProtobufCBinaryData policy, bool is_asked, char digest[DIGEST_SIZE])
+{
+    Ephor__PolicyOffer offer = EPHOR__POLICY_OFFER__INIT;
+    policy_digest(&policy, digest);
+    offer.policy = policy;
+    offer.digest = digest;
+    offer.author = "file";
+    offer.asked = offer.overwrite = is_asked;
+    policy_proposals_read(&q, &offer, -1);
+    free(policy.data);
+}
+
+static ProtobufCBinaryData pack_with_written_tries(void)
+{
+    static char text[] = "services.s\trestart_tries=1\n";
+    Ephor__Policy *policy = big_policy(BIG_NODES + 1, false);
+    struct buf source;
+    buf_init(&source, SOURCE_MAX);
+    compressed_append(&source, &(ProtobufCBinaryData){strlen(text), (uint8_t *)text}, NULL);
+    policy->nodes[0]->port = ssh_port;
+    policy->services[0]->written_budgets = WRITTEN_TRIES;
+    Ephor__Policy marked = *policy;
+    marked.source = (ProtobufCBinaryData){source.size, (uint8_t *)source.data};
+    ProtobufCBinaryData bytes = policy_pack(&marked);
+    buf_close(&source);
+    ephor__policy__free_unpacked(policy, NULL);
+    return bytes;
+}
+
+TEST(test_an_upgrade_keeps_a_budget_that_is_written_with_its_default)
+{
+    char released[DIGEST_SIZE], digest[DIGEST_SIZE];
+    ProtobufCBinaryData file = pack_with_written_tries();
+    offer_bytes(policy_in_form(&file, POLICY_FORM_0_4), true, released);
+    commit();
+    q.machine.core->rules = RULES_HEALTH;
+    offer_bytes(file, false, digest);
+    policy_proposals_work(&q);
+    ck_assert(proposed == NULL && strcmp(q.file_digest, released) == 0);
+
+    q.machine.core->rules = RULES_EVIDENCE;
+    policy_proposals_work(&q);
+    commit();
+    policy_proposals_work(&q);
+    ck_assert_uint_eq(service_settings(core_service(q.machine.core, 0))->written_budgets,
+                      WRITTEN_TRIES);
+    ck_assert(proposed == NULL && strcmp(q.file_digest, digest) == 0);
 }
 
 SUITE(.setup = setup, .teardown = teardown);

@@ -312,7 +312,7 @@ static bool is_in_force(const struct quorum *q, const Ephor__PolicyOffer *offer)
                                              : digest_matches(offer->digest, active));
 }
 
-/* An earlier release has applied this very file. Only a reload adds what that one left out. */
+/* An earlier release has applied this very file. */
 static bool is_in_force_as_released(const struct quorum *q, const Ephor__PolicyOffer *offer)
 {
     char digest[DIGEST_SIZE];
@@ -320,6 +320,21 @@ static bool is_in_force_as_released(const struct quorum *q, const Ephor__PolicyO
         return false;
     policy_digest_in_form(&q->offers.policy->bytes, POLICY_FORM_0_4, digest);
     return digest_matches(digest, q->machine.policy_digest);
+}
+
+static void forget_unmarked(struct policy_proposals *offers)
+{
+    shared_bytes_drop(offers->unmarked.policy);
+    offers->unmarked.policy = NULL;
+}
+
+static void keep_unmarked(struct quorum *q, const Ephor__PolicyOffer *offer)
+{
+    struct unmarked_file *file = &q->offers.unmarked;
+    file->policy = shared_bytes_keep(q->offers.policy);
+    text_copy(file->digest, sizeof(file->digest), offer->digest);
+    text_copy(file->applied_digest, sizeof(file->applied_digest), q->machine.policy_digest);
+    file_base_set_digest(q, q->machine.policy_digest);
 }
 
 /* A start succeeds with the active policy. */
@@ -347,7 +362,7 @@ static bool settle(struct quorum *q, Ephor__PolicyOffer *offer)
     } else if (is_in_force(q, offer)) {
         reply(q, false, offer->sequence, true, "unchanged");
     } else if (is_in_force_as_released(q, offer)) {
-        file_base_set_digest(q, q->machine.policy_digest);
+        keep_unmarked(q, offer);
         reply(q, false, offer->sequence, true, "unchanged");
     } else if (is_of_old(q, offer, text)) {
         refuse_older_file(q, offer, text);
@@ -414,8 +429,10 @@ void policy_proposals_read(struct quorum *q, const Ephor__PolicyOffer *offer, in
     offers->waiting = message_copy(&without);
     offers->policy = policy;
     policy->is_valid = true; /* who read the file has made sure of that */
-    if (!offer->trial)
+    if (!offer->trial) {
+        forget_unmarked(offers);
         file_base_set_digest(q, offer->digest);
+    }
     policy_proposals_propose(q);
 }
 
@@ -505,9 +522,9 @@ void policy_proposals_roll_back(struct quorum *q, const Ephor__PolicyRollback *w
     propose(q, &adopted, wanted->trial, wanted->force ? TESTERS_NONE : TESTERS_ALL);
 }
 
-/* ---------------------------------------------------------------- retired nodes */
+/* ---------------------------------------------------------------- the leader's own changes */
 
-static void on_retired_dropped(struct quorum *q, int err, uint64_t index)
+static void on_own_change(struct quorum *q, int err, uint64_t index)
 {
     (void)err; /* The next entry causes another attempt. */
     (void)index;
@@ -515,24 +532,41 @@ static void on_retired_dropped(struct quorum *q, int err, uint64_t index)
     policy_proposals_propose(q);
 }
 
-void policy_proposals_drop_retired(struct quorum *q)
+static void propose_own_change(struct quorum *q, ProtobufCBinaryData policy, char *digest,
+                               char *changes)
 {
-    const char *node =
-        q->is_leading && !q->offers.is_under_way ? retired_nodes_find_idle(&q->machine) : NULL;
-    if (node == NULL)
-        return;
     Ephor__PolicyAdopted adopted = EPHOR__POLICY_ADOPTED__INIT;
     Ephor__PolicyPatch *patch = NULL;
-    char changes[LINE_SIZE], refusal[LINE_SIZE], author[] = "ephord";
-    text_format(changes, sizeof(changes), "the removed node %s holds no address any more", node);
-    adopted.policy = machine_written_policy(&q->machine);
-    adopted.digest = adopted.replaces = q->machine.policy_digest;
+    char refusal[LINE_SIZE], author[] = "ephord";
+    bool is_same = strcmp(digest, q->machine.policy_digest) == 0;
+    adopted.policy = policy;
+    adopted.digest = digest;
+    adopted.replaces = q->machine.policy_digest;
     adopted.author = author;
     adopted.changes = changes;
-    if (!machine_may_adopt(&q->machine, &adopted, &patch, refusal) || patch == NULL)
-        return;
-    add_proposal(q, &adopted, patch, on_retired_dropped);
+    if (machine_may_adopt(&q->machine, &adopted, &patch, refusal) && (patch != NULL || !is_same))
+        add_proposal(q, &adopted, patch, on_own_change);
     ephor__policy_patch__free_unpacked(patch, NULL);
+}
+
+void policy_proposals_work(struct quorum *q)
+{
+    struct unmarked_file *file = &q->offers.unmarked;
+    char changes[LINE_SIZE] = "the budgets that the file sets stay hard limits";
+    if (file->policy != NULL && strcmp(file->applied_digest, q->machine.policy_digest) != 0) {
+        file_base_set_digest(q, file->digest);
+        forget_unmarked(&q->offers);
+    }
+    if (!q->is_leading || q->offers.is_under_way)
+        return;
+    const char *node = retired_nodes_find_idle(&q->machine);
+    if (node != NULL) {
+        text_format(changes, LINE_SIZE, "the removed node %s holds no address any more", node);
+        propose_own_change(q, machine_written_policy(&q->machine), q->machine.policy_digest,
+                           changes);
+    } else if (file->policy != NULL && q->machine.core->rules >= RULES_EVIDENCE) {
+        propose_own_change(q, file->policy->bytes, file->digest, changes);
+    }
 }
 
 /* ---------------------------------------------------------------- between controllers */
@@ -556,6 +590,7 @@ void policy_proposals_close(struct quorum *q)
 {
     ephor__policy_adopted__free_unpacked(q->offers.tested, NULL);
     q->offers.tested = NULL;
+    forget_unmarked(&q->offers);
     drop(&q->offers);
     forget_proposed(&q->offers);
 }

@@ -5,6 +5,7 @@
 #define QUORUM_POLICY_POLICY_PROPOSALS_H
 
 #include "orchestrator/core/limits.h"
+#include "orchestrator/machine/history.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
 
@@ -13,7 +14,13 @@
 
 struct quorum;
 
+struct unmarked_file { /* An earlier release has applied it, without marking its written budgets. */
+    struct shared_bytes *policy; /* NULL: There is none. */
+    char digest[DIGEST_SIZE], applied_digest[DIGEST_SIZE];
+};
+
 struct policy_proposals {
+    struct unmarked_file unmarked;
     Ephor__PolicyOffer *waiting;   /* the file's: for leadership, or for the one on its way */
     struct shared_bytes *policy;   /* its */
     struct shared_bytes *proposed; /* the newest that was proposed; NULL: none is on its way */
@@ -35,8 +42,9 @@ void policy_proposals_roll_back(struct quorum *quorum, const Ephor__PolicyRollba
 /* Somebody leads, or another policy is in force: propose what waits. */
 void policy_proposals_propose(struct quorum *quorum);
 
-/* The leader calls this after each entry: see machine/retired_nodes.h. */
-void policy_proposals_drop_retired(struct quorum *quorum);
+/* Call this after each entry. The leader completes the active policy by itself: it marks the budgets
+ * that its file sets, and drops retired nodes (machine/retired_nodes.h). */
+void policy_proposals_work(struct quorum *quorum);
 
 /* The leader did not propose what was forwarded. */
 void policy_proposals_on_refused(struct quorum *quorum, uint32_t from,
