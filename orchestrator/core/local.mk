@@ -58,6 +58,7 @@ CORE_SOURCES = \
 	orchestrator/core/past/restart_budget.c orchestrator/core/past/restart_turns.c \
 	orchestrator/core/past/restart_order.c orchestrator/core/past/restart_order.h \
 	orchestrator/core/past/spread.c orchestrator/core/past/spread.h \
+	orchestrator/core/past/strays.c orchestrator/core/past/strays.h \
 	orchestrator/core/plan/goals.c \
 	orchestrator/core/plan/addresses.c \
 	orchestrator/core/plan/clones.c \
@@ -72,6 +73,7 @@ CORE_SOURCES = \
 	orchestrator/core/plan/reasons_group.c orchestrator/core/plan/reasons_start.c \
 	orchestrator/core/plan/look.c orchestrator/core/plan/look.h \
 	orchestrator/core/plan/restarts.c \
+	orchestrator/core/plan/strays.c \
 	orchestrator/core/plan/supply.c \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \

@@ -314,17 +314,18 @@ enum monitor { MONITOR_UNASKED, MONITOR_NONE, MONITOR_AGENT };
 enum suspicion { SUSPICION_NONE, SUSPICION_BOOTED, SUSPICION_RAISED, SUSPICION_COUNT };
 
 struct member_probe {
-    uint64_t order;          /* of the open probe; 0: There is none. */
-    int64_t due_ms;          /* its deadline, or when the next one begins; 0: None is planned. */
-    int64_t begun_ms;        /* of the newest one */
-    struct budget stops;     /* of instances that it has started by itself */
-    uint8_t instance;        /* enum instance_state */
-    uint8_t monitor;         /* enum monitor */
-    uint8_t suspicion;       /* enum suspicion */
-    bool has_address;        /* Its node has an address of the service that Ephor has not added. */
-    bool is_new;             /* No decision has seen that instance or address yet. */
-    bool has_booted;         /* It is the active member, and was not seen to run since a boot. */
-    bool was_down;           /* It was demoted before its checks passed. */
+    uint64_t order;      /* of the open probe; 0: There is none. */
+    int64_t due_ms;      /* its deadline, or when the next one begins; 0: None is planned. */
+    int64_t begun_ms;    /* of the newest one */
+    struct budget stops; /* of instances that it has started by itself */
+    uint8_t instance;    /* enum instance_state */
+    uint8_t monitor;     /* enum monitor */
+    uint8_t suspicion;   /* enum suspicion */
+    bool has_address;    /* Its node has an address of the service that Ephor has not added. */
+    bool is_new;         /* No decision has seen that instance or address yet. */
+    bool is_in_doubt; /* It is the active member, and was not seen to be so since a boot or a failed
+                         command. */
+    bool was_down;    /* It was demoted before its checks passed. */
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
 
@@ -333,6 +334,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     int64_t booted_ms;      /* Its node has booted then, and Ephor has not started it since. */
     int64_t halt_again_ms;  /* Its stop as a clone ended then, or is not repeated until then. */
     int64_t failed_ms;      /* It has failed then where it should run, and not worked since. */
+    int64_t doubted_ms;     /* A stop has failed then, which may still have ended it. */
     int64_t restarted_ms;   /* The command of its newest restart has ended then. */
     bool is_restart_failed; /* That command has reported a failure. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */

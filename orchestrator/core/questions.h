@@ -15,6 +15,9 @@ bool core_is_stuck(const struct core *core, int32_t service);
  * stopped, or NULL. */
 const char *core_skippable_stop(const struct core *core, int32_t service);
 
+/* Has Ephor stopped this instance on purpose, or is it about to, for the order of services? */
+bool core_is_being_stopped(const struct core *core, int32_t member);
+
 /* May a further member be active, apart from this one and the active one? */
 bool core_has_rival(const struct core *core, int32_t member);
 

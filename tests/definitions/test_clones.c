@@ -267,6 +267,46 @@ TEST(nothing_starts_on_a_service_that_its_failed_stop_has_ended)
     EXPECT("stop web n1, stop disk n1, restart disk n1, start web n1, ");
 }
 
+TEST(nothing_starts_on_an_instance_that_its_failed_stop_has_ended)
+{
+    cluster_start(MOUNT(1) WEB SERVICE("proxy", ON_2 CLONE(1) REQUIRES("web")));
+    cluster_set_fault("stop web n1", FAULT_FAILS_AFTER_ALL);
+    cluster_ask(EPHOR__VERB__RESTART_MEMBER, "mount", "n1");
+    EXPECT("stop proxy n1, stop web n1, restart web n1, start proxy n1, ");
+}
+
+/* Its monitor passes for a standby, too. */
+TEST(nothing_starts_on_a_role_that_its_failed_demotion_has_ended)
+{
+    cluster_start(SERVICE("disk", ON_2 AGENT(1) "promotable = true; ")
+                      SERVICE("web", ON_2 AGENT(1) REQUIRES("disk")));
+    cluster_set_fault("demote disk n1", FAULT_FAILS_AFTER_ALL);
+    cluster_ask(EPHOR__VERB__FAILOVER, "disk", "n2");
+    EXPECT("stop web n1, demote disk n1, promote disk n1, start web n1, ");
+}
+
+TEST(a_restart_comes_after_that_of_the_earlier_service)
+{
+    cluster_start(SERVICE("app", ON_2 AGENT(1) "after = [ \"db\" ]; ")
+                      SERVICE("db", ON_2 AGENT(1)));
+    cluster_set_fault("restart db n1", FAULT_HANGS);
+    cluster_crash("db", "n1");
+    cluster_run(3000);
+    cluster_crash("app", "n1");
+    ck_assert_str_eq(cluster_run(5000), "");
+    cluster_set_fault("", FAULT_NONE);
+    ck_assert_ptr_nonnull(strstr(cluster_run(90000), "restart app n1, "));
+}
+
+TEST(a_stop_on_request_is_no_failure_that_counts_as_flapping)
+{
+    cluster_start(MOUNT(1));
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "mount", "");
+    EXPECT("stop mount n1, stop mount n2, ");
+    const struct core *core = cluster.machine.core;
+    ck_assert_uint_eq(core_member_more(core, core_member(core, 0))->falls.count, 0);
+}
+
 static int32_t holder(void)
 {
     return core_vip(cluster.machine.core, 0)->holder;

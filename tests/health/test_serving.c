@@ -149,15 +149,16 @@ static const struct {
     struct opinion_change change;
     struct health service;
 } results[] = {
-    {{.check = N1, .state = STATE_WARNING, .is_urgent = true}, {SERVING_YES, 0, NONE}},
-    {{.check = VIP_CHECK, .state = STATE_WARNING, .is_urgent = true}, {SERVING_YES, 0, NONE}},
-    {{.check = N1, .state = STATE_CRITICAL}, {SERVING_NO, 0, N1}},
-    {{.check = VIP_CHECK, .state = STATE_CRITICAL}, {SERVING_NO, 0, VIP_CHECK}},
-    {{.check = N2, .state = STATE_CRITICAL}, {SERVING_YES, 0, NONE}},
-    {{.check = N1, .state = STATE_UNKNOWN}, {SERVING_UNMEASURED, 0, N1}},
-    {{.check = N1, .failing_percent = 31}, {SERVING_PARTLY, 31, N1}},
-    {{.check = VIP_CHECK, .failing_percent = 60}, {SERVING_PARTLY, 60, VIP_CHECK}},
-    {{.check = N2, .failing_percent = 31}, {SERVING_YES, 0, NONE}},
+    {{.check = N1, .state = STATE_WARNING, .is_urgent = true}, {SERVING_YES, 0, false, NONE}},
+    {{.check = VIP_CHECK, .state = STATE_WARNING, .is_urgent = true},
+     {SERVING_YES, 0, false, NONE}},
+    {{.check = N1, .state = STATE_CRITICAL}, {SERVING_NO, 0, false, N1}},
+    {{.check = VIP_CHECK, .state = STATE_CRITICAL}, {SERVING_NO, 0, false, VIP_CHECK}},
+    {{.check = N2, .state = STATE_CRITICAL}, {SERVING_YES, 0, false, NONE}},
+    {{.check = N1, .state = STATE_UNKNOWN}, {SERVING_UNMEASURED, 0, false, N1}},
+    {{.check = N1, .failing_percent = 31}, {SERVING_PARTLY, 31, false, N1}},
+    {{.check = VIP_CHECK, .failing_percent = 60}, {SERVING_PARTLY, 60, false, VIP_CHECK}},
+    {{.check = N2, .failing_percent = 31}, {SERVING_YES, 0, false, NONE}},
 };
 
 TEST(a_service_is_judged_as_its_clients_see_it, .rows = COUNT_OF(results))

@@ -1,6 +1,7 @@
 /* ORDERED under the planner, also if commands fail. */
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "tests/plan/stack.h"
 
 #define STOPS "stop web n1, stop app n1, "
@@ -235,4 +236,7 @@ TEST(a_stack_that_a_standby_has_started_is_stopped_from_the_top, .rows = 2)
     find_on_n2(WEB_N2);
     expect(_i ? "stop web n2, stop app n2, " : "stop web n2, stop app n2, stop files n2, ");
     expect_all_on(0);
+    struct health health = health_of_service(b.core, APP);
+    ck_assert(health_serves(health) && health.is_twice == _i);
+    ck_assert_int_eq(health_state(health, STATE_OK), _i ? STATE_CRITICAL : STATE_OK);
 }

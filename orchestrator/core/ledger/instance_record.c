@@ -1,7 +1,9 @@
 /* What boots and new policies mean for the instances. */
 #include "orchestrator/core/ledger/ledger.h"
 
+#include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/state/stale.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 /* A definition that has never worked is being corrected, and so is that of a clone whose stop has
  * failed. Another stop would prove nothing about an instance that must not run twice. */
@@ -18,9 +20,12 @@ static bool keeps_definition(const struct core *core, int32_t member)
     if (s->is_clone)
         return m->has_worked && !more->instance.is_halted &&
                !node_is_off(core_node_of(core, member));
+    if (s->run == RUN_ACTIVE && s->active != member &&
+        node_is_unreachable(core_node_of(core, member)))
+        return true; /* Its node may have started it out of sight. */
     return s->run == RUN_ACTIVE &&
            (s->active == member || more->unconfirmed_stop_ms != 0 ||
-            more->probe.instance == INSTANCE_FOUND) &&
+            more->probe.instance == INSTANCE_FOUND || instances_is_unlocated(core, member)) &&
            ledger_instance(core, member).state != LEDGER_INACTIVE;
 }
 
@@ -55,13 +60,11 @@ void ledger_note_boot(struct core *core, int32_t member)
     m->has_worked = false;
     core_node(core, m->node)->is_fallen_stale = core->is_many_stale = true;
     struct service *s = core_service(core, m->service);
-    /* A changed monitor is still on probation, so only the new definition would start it again. */
-    uint64_t former_index = s->run == RUN_ACTIVE && s->active == member
-                                ? ledger_instance_of(core, member)->former_index
-                                : 0;
+    /* A standby may have booted, and started its instance, before the definition changed. */
+    bool is_standby = s->run == RUN_ACTIVE && s->active != member;
     if (m->has_more && !ledger_is_busy(m))
-        core_change_member(core, m)->instance =
-            (struct member_instance){.former_index = former_index};
+        core_change_member(core, m)->instance = (struct member_instance){
+            .former_index = is_standby ? ledger_instance_of(core, member)->former_index : 0};
     if (s->has_users)
         core_change_member(core, m)->instance.booted_ms = core->at_ms;
     if (s->is_stop_failed && s->active == member) {
@@ -69,6 +72,12 @@ void ledger_note_boot(struct core *core, int32_t member)
         core_change_member(core, m)->failed_stops = 0;
     }
     stale_service(core, m->service);
+}
+
+void ledger_doubt_instance(struct core *core, int32_t member, struct effects *effects)
+{
+    core_change_member(core, core_member(core, member))->instance.doubted_ms = core->at_ms;
+    verdict_ask(core, core_member(core, member)->checks, effects);
 }
 
 void ledger_forget_definition(struct core *core, int32_t member)

@@ -79,6 +79,10 @@ static inline void ledger_forget_failed_stop(struct service *s)
 /* Is the service active on this member, or does an unfinished move begin or end there? */
 bool ledger_involves(const struct service *s, int32_t member);
 
+/* Does a move of its service forbid a restart of this member? A standby with a role but without
+ * positions has no part in it, and is needed if that move keeps failing. */
+bool ledger_move_forbids_restart(const struct core *core, int32_t member);
+
 /* The service has not run anywhere under Ephor, and is placed like a new one. */
 void ledger_forget_place(struct service *s);
 
@@ -169,6 +173,9 @@ bool ledger_note_redefinition(struct core *core, int32_t service, uint64_t forme
 
 /* Its node has booted, so nothing runs there that Ephor has started. */
 void ledger_note_boot(struct core *core, int32_t member);
+
+/* A stop has failed there, so only new results show whether the instance still works. */
+void ledger_doubt_instance(struct core *core, int32_t member, struct effects *effects);
 
 /* Nothing runs on this member any more, or its definition is the active one again. */
 void ledger_forget_definition(struct core *core, int32_t member);

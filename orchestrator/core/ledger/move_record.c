@@ -64,7 +64,7 @@ static void set_goal(struct core *core, struct service *s, const struct decision
 {
     int32_t service = number_of(core, s);
     bool is_requested = d->rule == RULE_OPERATOR;
-    s->is_stop_failed = false;
+    s->is_stop_failed &= d->rule == RULE_PROBE_FIRST; /* A new promotion repairs no stop. */
     s->rule = (uint8_t)d->rule;
     if (!is_requested)
         move_compare_prepare(core, service, NULL);
@@ -135,12 +135,21 @@ static void redirect(struct core *core, struct service *s, const struct decision
                 d->text, d->rule, rule_name(d->rule));
     journal_identify(effects, d->rule, "", core_node_of(core, d->target)->name);
     s->cause = (uint8_t)d->rule;
+    s->is_stop_failed = false;
     set_target(core, s, d->target);
     if (ledger_progress(s) == GOAL_BETWEEN)
         note_stopped(core, s);
 }
 
 /* A move that has stopped nothing costs no budget, which a failover may need. */
+static void refund_move(struct core *core, struct service *s)
+{
+    enum rule cause = (enum rule)s->cause;
+    if (s->from != NONE && s->target != NONE &&
+        (is_flapping_cause(cause) || cause == RULE_FAILBACK))
+        budget_refund(&core_change_service(core, s)->moves);
+}
+
 static void abandon(struct core *core, struct service *s, const struct decision *d,
                     struct effects *effects)
 {
@@ -154,8 +163,8 @@ static void abandon(struct core *core, struct service *s, const struct decision 
                 service_name(s), "%s (rule %d, %s): %s", has_stopped ? "not started" : "not moved",
                 d->rule, rule_name(d->rule), d->text);
     journal_identify(effects, d->rule, "", "");
-    if (!has_stopped && s->from != NONE && (is_flapping_cause(cause) || cause == RULE_FAILBACK))
-        budget_refund(&core_change_service(core, s)->moves);
+    if (!has_stopped)
+        refund_move(core, s);
     if (has_stopped)
         drop_goal(core, s);
     else
@@ -196,6 +205,7 @@ static void give_up(struct core *core, struct service *s, bool may_run, const ch
         drop_goal(core, s);
         return;
     }
+    probe_doubt_active(core, s->active);
     s->from = s->active;
     s->order = core->index;
     isolation_forget(core, s);
@@ -216,8 +226,10 @@ static void clear(struct core *core, struct service *s, struct effects *effects)
     if (s->phase == PHASE_PREPARING)
         journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, service_name(s),
                     "the hook before the move did not end in time; the move continues");
-    if (ledger_progress(s) == GOAL_BETWEEN)
+    if (ledger_progress(s) == GOAL_BETWEEN) {
         move_set_active(core, s, s->from);
+        isolation_forget(core, s);
+    }
     move_set_phase(core, s, PHASE_CLEARING, NEVER_MS);
 }
 
@@ -239,6 +251,7 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
                     s->fencing == FENCING_NONE ? "the policy sets fencing = \"none\""
                                                : "it was declared stopped");
     unconfirmed_stop_note(core, s->from);
+    probe_note_assumed_stop(core, s->from);
     note_stopped(core, s);
 }
 
@@ -264,7 +277,8 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
     unconfirmed_stop_count_failure(core, core_member(core, s->from));
     core->moves++;
     move_date(core, s); /* The next try has to wait. */
-    verdict_ask(core, core_member(core, s->from)->checks, effects);
+    ledger_doubt_instance(core, s->from, effects);
+    refund_move(core, s);
     return_to_origin(core, s);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
@@ -275,7 +289,7 @@ static void keep(struct core *core, struct service *s, const char *why, struct e
 /* Failed stops that have held up another service stay counted, or that would try again at once. */
 static bool forgets_failures(const struct service *s)
 {
-    return s->cause != RULE_ORDERED && s->cause != RULE_TOGETHER;
+    return s->cause != RULE_ORDERED && s->cause != RULE_TOGETHER && s->cause != RULE_PROBE_FIRST;
 }
 
 bool move_remembers_failure(const struct core *core, const struct service *s)
@@ -339,7 +353,8 @@ static void grant(struct core *core, struct service *s, struct effects *effects)
 static void start(struct core *core, struct service *s, struct effects *effects)
 {
     move_set_active(core, s, s->target);
-    unconfirmed_stop_forget(core, s->target);
+    if (!s->is_stop_failed)
+        unconfirmed_stop_forget(core, s->target);
     if (service_has_start(s))
         probe_note_start(core, s->target, effects);
     if (s->run == RUN_ACTIVE)
@@ -567,8 +582,8 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                f->outcome.result == RESULT_UNKNOWN) {
         move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
-        if (f->outcome.result == RESULT_UNKNOWN || ledger_has_failed_start(s))
-            probe_note_lost_demotion(core, s->from);
+        if (f->outcome.result == RESULT_UNKNOWN || f->outcome.result == RESULT_FAILED)
+            probe_doubt_active(core, s->from);
         note_failed_stop(core, s);
     } else if (is_done) {
         await_vips(core, s);

@@ -4,6 +4,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/detach.h"
@@ -122,7 +123,7 @@ static void report_outcome(const struct core *core, int32_t member, const struct
                 result_name(result), f->outcome.text[0] ? ": " : "", f->outcome.text);
 }
 
-static void end_halt(struct core *core, int32_t member, bool is_done)
+static void end_halt(struct core *core, int32_t member, bool is_done, struct effects *effects)
 {
     struct member *m = core_member(core, member);
     struct member_instance *instance = &core_change_member(core, m)->instance;
@@ -136,6 +137,7 @@ static void end_halt(struct core *core, int32_t member, bool is_done)
         common_cause_changed(core, member, fall_ms);
         return;
     }
+    ledger_doubt_instance(core, member, effects);
     /* The command is not to blame for a lost node, so it is sent as soon as that is back. */
     int64_t delay_ms = node_is_unreachable(core_node(core, m->node))
                            ? 0
@@ -195,7 +197,7 @@ static bool review_halt(struct core *core, int32_t member, struct effects *effec
     journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
                 "stop: %s",
                 node_is_unreachable(node) ? "its node is unreachable" : "no answer in time");
-    end_halt(core, member, false);
+    end_halt(core, member, false, effects);
     return true;
 }
 
@@ -211,7 +213,7 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             continue;
         if (m->step == STEP_HALTING) {
             report_outcome(core, i, f, effects);
-            end_halt(core, i, f->outcome.result == RESULT_DONE);
+            end_halt(core, i, f->outcome.result == RESULT_DONE, effects);
         } else if (m->step == STEP_STOPPING) {
             unconfirmed_stop_outcome(core, i, f, effects);
             probe_note_stop(core, i, f);
@@ -271,10 +273,15 @@ bool restart_review(struct core *core, int32_t member, int64_t *wake_ms, struct 
         return rejoin_advance(core, member, effects);
     if (m->step != STEP_IDLE)
         return false;
-    if (note_own_start(core, member, wake_ms, effects) ||
-        (instances_prepare_stop(core, member) &&
-         unconfirmed_stop_begin(core, member, wake_ms, effects)) ||
-        detach_begin(core, member, effects) || rejoin_begin(core, member, wake_ms, effects))
+    if (note_own_start(core, member, wake_ms, effects))
+        return true;
+    if (core->rules >= RULES_PLANNER) {
+        instances_prepare_stop(core, member);
+        unconfirmed_stop_review(core, member, wake_ms);
+    } else if (past_stop_stray(core, member, wake_ms, effects)) {
+        return true;
+    }
+    if (detach_begin(core, member, effects) || rejoin_begin(core, member, wake_ms, effects))
         return true;
     if (m->verdict <= STATE_WARNING && core_member_more(core, m)->tries > 0)
         core_change_member(core, m)->tries = 0;
@@ -384,6 +391,8 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
     if (step->action == ACTION_NOTE_MEMBER) {
         report_hold(core, d->target, d, effects);
         m->rule = (uint8_t)d->rule;
+    } else if (step->action == ACTION_STOP_STRAY) {
+        unconfirmed_stop_begin(core, d->target, effects);
     } else if (step->action == ACTION_DOUBT) {
         evidence_expire(core, d->target);
         m->rule = RULE_NONE;

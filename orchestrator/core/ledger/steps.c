@@ -123,8 +123,9 @@ static bool may_want_restart(const struct core *core, const struct plan_step *st
 {
     const struct service *s = core_service(core, step->service);
     return is_idle(core, step) &&
-           (ledger_is_halt(step->decision.rule) ? s->is_clone && !s->is_observed
-                                                : s->can_restart && !ledger_is_moving(s));
+           (ledger_is_halt(step->decision.rule)
+                ? s->is_clone && !s->is_observed
+                : s->can_restart && !ledger_move_forbids_restart(core, step->decision.target));
 }
 
 static bool may_halt(const struct core *core, const struct plan_step *step)
@@ -141,6 +142,11 @@ static bool may_launch(const struct core *core, const struct plan_step *step)
     return is_idle(core, step) && s->is_clone && !s->is_observed &&
            (ledger_instance_of(core, step->decision.target)->is_halted ||
             !ledger_has_role(s, step->decision.target));
+}
+
+static bool is_stray(const struct core *core, const struct plan_step *step)
+{
+    return is_idle(core, step) && unconfirmed_stop_is_due(core, step->decision.target);
 }
 
 static bool has_active(const struct core *core, const struct plan_step *step)
@@ -181,7 +187,8 @@ static bool may_restart(const struct core *core, const struct plan_step *step)
     const struct service *s = core_service(core, step->service);
     int32_t member = step->decision.target;
     return names_member(core, step) && ledger_running(core_member(core, member)) == COMMAND_CLEAR &&
-           s->can_restart && !s->is_observed && (s->run != RUN_ACTIVE || s->active == member) &&
+           !ledger_move_forbids_restart(core, member) && s->can_restart && !s->is_observed &&
+           (s->run != RUN_ACTIVE || s->active == member) &&
            !(instances_restart_activates(core, member) && has_rival(core, member));
 }
 
@@ -219,12 +226,13 @@ static const struct {
     [ACTION_NOTE_MEMBER] = {~0U, is_idle},
     [ACTION_DOUBT] = {~0U, is_idle},
     [ACTION_WANT_RESTART] = {~0U, may_want_restart},
-    [ACTION_RESTART] = {AT(SETTLED), may_restart},
+    [ACTION_RESTART] = {~0U, may_restart},
     [ACTION_CONFIRM_RESTART] = {~0U, is_restarted},
     [ACTION_END_RESTART] = {~0U, is_restarted},
     [ACTION_END_CURED] = {~0U, is_restarted},
     [ACTION_HALT] = {~0U, may_halt},
     [ACTION_LAUNCH] = {~0U, may_launch},
+    [ACTION_STOP_STRAY] = {~0U, is_stray},
 };
 
 bool ledger_is_suspended(const struct core *core, int32_t service)

@@ -59,6 +59,7 @@ enum action {
     ACTION_END_CURED,
     ACTION_HALT, /* These two stop and start an instance of a clone. */
     ACTION_LAUNCH,
+    ACTION_STOP_STRAY, /* It may be active next to the goal; see unconfirmed_stop.h. */
     ACTION_COUNT,
 };
 

@@ -86,19 +86,27 @@ static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
     return false;
 }
 
-bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
-                            struct effects *effects)
+bool unconfirmed_stop_is_due(const struct core *core, int32_t member)
+{
+    return is_due(core, member, &(int64_t){NEVER_MS});
+}
+
+void unconfirmed_stop_review(struct core *core, int32_t member, int64_t *wake_ms)
 {
     struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
     if (!m->has_more)
-        return false;
+        return;
     if (!can_be_asked(core, m)) /* It may come back repaired. */
         unconfirmed_stop_forget_failures(core, m);
     if (core_member_more(core, m)->unconfirmed_stop_ms > core->at_ms && !can_be_asked(core, m))
         ask_again(core, m);
-    if (!is_due(core, member, wake_ms))
-        return false;
+    is_due(core, member, wake_ms);
+}
+
+void unconfirmed_stop_begin(struct core *core, int32_t member, struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
     core_change_member(core, m)->order = core->index;
     m->step = STEP_STOPPING;
     m->wake_ms = core->at_ms + (int64_t)service_settings(s)->stop_timeout_ms + ORDER_SLACK_MS;
@@ -106,7 +114,6 @@ bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
                 s->run == RUN_ACTIVE ? "stop" : "demote", node_of(core, m)->name,
                 probe_is_positive(core, member) ? "which is a standby"
                                                 : "whose stop was never confirmed");
-    return true;
 }
 
 static void end_stop(struct member *m)
@@ -144,6 +151,12 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
                               struct effects *effects)
 {
     struct member *m = core_member(core, member);
+    /* What a boot has started may have either definition, so the active one has the last word. */
+    if (ledger_is_outdated(core, member) && probe_of(core, member)->suspicion != SUSPICION_NONE) {
+        end_stop(m);
+        ledger_forget_definition(core, member);
+        return;
+    }
     if (f->outcome.result != RESULT_DONE) {
         stop_failed(core, m,
                     f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result),
@@ -162,9 +175,8 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
 bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        int64_t wake_ms = NEVER_MS;
         uint8_t step = core_member(core, i)->step;
-        if (step == STEP_STOPPING || (step == STEP_IDLE && is_due(core, i, &wake_ms)))
+        if (step == STEP_STOPPING || (step == STEP_IDLE && unconfirmed_stop_is_due(core, i)))
             return true;
     }
     return false;

@@ -17,10 +17,10 @@ int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *
 /* The service left this member without its node's word. */
 void unconfirmed_stop_note(struct core *core, int32_t member);
 
-/* Of an idle member: begin to stop it if that is due, or lower *wake_ms to when it may be. True: it
- * begins. */
-bool unconfirmed_stop_begin(struct core *core, int32_t member, int64_t *wake_ms,
-                            struct effects *effects);
+/* Call this for an idle member. If only time keeps its stop from being due, *wake_ms tells when. */
+void unconfirmed_stop_review(struct core *core, int32_t member, int64_t *wake_ms);
+bool unconfirmed_stop_is_due(const struct core *core, int32_t member);
+void unconfirmed_stop_begin(struct core *core, int32_t member, struct effects *effects);
 
 /* Of a member that is being stopped: end that when its time is over or its node is gone. */
 bool unconfirmed_stop_advance(struct core *core, int32_t member, struct effects *effects);

@@ -3,6 +3,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/past/strays.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -91,7 +92,7 @@ enum rival move_find_rival(struct core *core, const struct service *s)
     if (s->target == NONE)
         return RIVAL_NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        instances_prepare_stop(core, i);
+        strays_prepare_stop(core, i);
     return unconfirmed_stop_comes_first(core, s)
                ? RIVAL_PASSING
                : instances_find_rival(core, s->target, NULL, &unused);

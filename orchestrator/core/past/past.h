@@ -16,6 +16,9 @@ int32_t restart_order_find_waiting(const struct core *core, int32_t service);
 void past_decide(const struct core *core, int32_t service, struct rule_trace *trace,
                  struct decision *d);
 
+/* Begins the stop of an idle member that may be active, if that is due. Returns whether it has. */
+bool past_stop_stray(struct core *core, int32_t member, int64_t *wake_ms, struct effects *effects);
+
 /* These are the limits of restarts, under rules 9, 40 and 41. */
 const char *past_restart_limit(const struct core *core, const struct rule_trace *trace,
                                int32_t member, bool is_replaceable, struct decision *d,

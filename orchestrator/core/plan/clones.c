@@ -104,6 +104,14 @@ static bool is_allowed(const struct core *core, int32_t member, bool is_automati
            !decide_is_held(core, m->node, m->service, NULL, d);
 }
 
+static bool is_blocked(const struct core *core, int32_t member, struct stop_terms terms,
+                       struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    terms.may_fence_lost = order_find_going_on(core, m->service, m->node).is_urgent;
+    return order_is_blocked_on(core, member, terms, NULL, d);
+}
+
 static bool wants_halt(const struct core *core, int32_t member, struct decision *d)
 {
     const struct member *m = core_member(core, member);
@@ -120,9 +128,8 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
     }
     if (is_allowed(core, member, is_automatic, &held) &&
         (!is_automatic || command_limit_has_room(core, m->node, NULL, &held)) &&
-        !order_is_blocked_on(core, member,
-                             (struct stop_terms){.index = UINT64_MAX, .backs_off = is_automatic},
-                             NULL, &held))
+        !is_blocked(core, member,
+                    (struct stop_terms){.index = UINT64_MAX, .backs_off = is_automatic}, &held))
         return true;
     rule_wake(&held, d->wake_ms);
     *d = held;
@@ -136,7 +143,7 @@ static enum action halt(const struct core *core, int32_t member, struct decision
     struct stop_terms terms = {.index = ledger_member_command(core, member).id};
     if (s->is_clone && !s->is_observed && has_reason(core, member, d) &&
         !node_is_unreachable(core_node(core, m->node)) && !ledger_has_role(s, member) &&
-        !order_is_blocked_on(core, member, terms, NULL, d))
+        !is_blocked(core, member, terms, d))
         return order_find_user_of(core, member) == NONE ? ACTION_HALT : ACTION_NONE;
     text_copy(d->text, sizeof(d->text), "it is not stopped after all");
     return ACTION_END_RESTART;

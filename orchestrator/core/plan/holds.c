@@ -86,6 +86,13 @@ static bool lacks_base(struct wish *w)
             i == w->service ||
             (core_service(w->core, i)->active != NONE && service_of(w)->active != NONE &&
              w->target != service_of(w)->active && cause_urgency(w->rule) != MOVE_FAILURE);
+        /* Its own move can share the interruption that follows the hook of the other one. */
+        bool awaits_hook = missing.service != NONE && cause_has(w->rule, MOVE_MAY_STAY) &&
+                           ledger_awaited(core_service(w->core, missing.service)) == COMMAND_HOOK;
+        if (awaits_hook) {
+            order_explain_missing(w->core, missing.service, RULE_WAITING, w->trace, w->d);
+            return true;
+        }
         if (missing.service == NONE || missing.is_coming || !is_harmed ||
             !service_has_stop(core_service(w->core, i)) ||
             (i != w->service && dependency_head(w->core, missing.service) == w->service))
@@ -127,7 +134,8 @@ struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int
         .index = going.service == NONE ? UINT64_MAX : going.index,
         .backs_off = rule != RULE_OPERATOR && (!is_for_others || going.service == NONE),
         .may_fence_lost = is_urgent || rule == RULE_ORDERED || rule == RULE_STOPPED ||
-                          cause_urgency(rule) == MOVE_FAILURE || outage_ms != 0,
+                          cause_urgency(rule) == MOVE_FAILURE || outage_ms != 0 ||
+                          core_service(core, service)->verdict == STATE_CRITICAL,
         .may_fence_any = is_urgent,
         .outage_ms = is_urgent ? outage_ms : 0,
         .with_group = !is_urgent && !is_for_others && rule != RULE_STOPPED &&

@@ -41,7 +41,9 @@ bool look_fail_over(struct look *l, const char *why)
     int32_t best = fit_best_allowed(l->core, look_head(l), l->wish.rule, l->d);
     if (l->is_own && l->wish.rule == RULE_MOVE && promotion_can_stay(l->core, l->service))
         return look_want(l, l->s->active, why);
-    if ((best == NONE || site_bars_move(l->core, best, l->wish.rule, l->d)) && can_start_again(l))
+    bool stays = best == NONE || site_bars_move(l->core, best, l->wish.rule, l->d) ||
+                 (l->head != l->s && !fit_is_ready(l->core, best));
+    if (stays && can_start_again(l))
         return look_want(l, l->s->active, why);
     if (l->is_own && l->head != l->s)
         rule_decide(l->d, l->trace, RULE_TOGETHER,

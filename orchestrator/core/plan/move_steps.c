@@ -28,8 +28,6 @@
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
-enum { EARLIER_MS = 60000 };
-
 struct move {
     const struct core *core;
     int32_t service;
@@ -109,7 +107,8 @@ static bool check_target(struct move *m)
     const struct node *node = core_node_of(m->core, m->goal.member);
     bool is_lost = node_is_off(node) || node_is_being_fenced(node) ||
                    (node_is_unreachable(node) && verdict_needs_reach(m->core, m->s));
-    bool is_taken = ledger_is_waiting(m->s) && !fit_has_room(m->core, m->goal.member, NULL);
+    bool is_taken =
+        m->goal.progress == GOAL_BETWEEN && !fit_has_room(m->core, m->goal.member, NULL);
     if (!is_lost && !is_taken && !ledger_is_given_up(m->core, m->s))
         return false;
     rule_decide(m->d, NULL, RULE_NO_CANDIDATE, "%s can no longer take over", node->name);
@@ -119,9 +118,11 @@ static bool check_target(struct move *m)
 static bool has_recovered(const struct move *m)
 {
     const struct member *origin = core_member(m->core, m->goal.origin);
-    return m->goal.rule == RULE_MOVE && m->goal.member != NONE && works(m, m->goal.origin) &&
-           origin->since_ms > core_service_more(m->core, m->s)->moved_ms &&
-           node_is_reached(core_node(m->core, origin->node));
+    bool is_new = origin->since_ms > core_service_more(m->core, m->s)->moved_ms;
+    bool is_back = m->goal.rule == RULE_OUT_OF_REACH && service_has_stop(m->s) &&
+                   probe_of(m->core, m->goal.origin)->suspicion == SUSPICION_NONE;
+    return ((m->goal.rule == RULE_MOVE && is_new) || is_back) && m->goal.member != NONE &&
+           works(m, m->goal.origin) && node_is_reached(core_node(m->core, origin->node));
 }
 
 static bool is_request_over(const struct move *m)
@@ -179,12 +180,8 @@ static enum action choose_force(const struct move *m)
     if (node_is_reached(core_node(m->core, node)) &&
         (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m)))
         return ACTION_KEEP;
-    /* No other member is promoted next to one that answers as a primary, even behind closed ports.
-     */
-    const struct replication *r = replication_of(m->core, m->service);
-    bool needs_fence =
-        r != NULL && node_is_reached(core_node(m->core, node)) && fence_can(m->core, node) &&
-        replication_replica(m->core, r, m->goal.origin)->position.role == POSITION_PRIMARY;
+    /* No other member is promoted next to one that is seen to run, even behind closed ports. */
+    bool needs_fence = node_is_reached(core_node(m->core, node)) && fence_can(m->core, node);
     if (m->command.kind != COMMAND_FENCE && !needs_fence &&
         isolation_is_possible(m->core, m->goal.origin, NULL))
         return ACTION_ISOLATE;
@@ -205,6 +202,17 @@ static bool leave_lost_node(struct move *m)
         m->command.kind == COMMAND_FENCE || choose_force(m) == ACTION_KEEP)
         return false;
     return take(m, choose_force(m), "its node is unreachable");
+}
+
+/* A member whose role is in doubt may be promoted, so it has to stop for what it requires. */
+static bool stop_for_base(struct move *m)
+{
+    if (!probe_is_repromoting(m->s) || order_find_going(m->core, m->service).service == NONE)
+        return false;
+    rule_decide(m->d, NULL, RULE_ORDERED, "what it requires is being stopped");
+    m->d->target = m->goal.member;
+    m->action = ACTION_REDIRECT;
+    return true;
 }
 
 static bool stop(struct move *m)
@@ -241,27 +249,28 @@ static bool enforce_stop(struct move *m)
     return m->core->at_ms < m->goal.since_ms + STOP_AGAIN_MS || take(m, ACTION_CLEAR, "");
 }
 
-/* An instance whose stop was taken for granted counts again when its node returns. */
+/* An instance whose stop was taken for granted counts again when its node returns. An isolated one
+ * delays no promotion, but it has to end before what it requires. */
 static bool stop_again(struct move *m)
 {
-    if (m->goal.origin == NONE || m->goal.origin == m->goal.member || m->goal.member == NONE ||
-        !service_has_stop(m->s))
+    if (m->goal.origin == NONE || m->goal.member == NONE || !service_has_stop(m->s))
         return false;
-    const struct node *node = core_node_of(m->core, m->goal.origin);
-    if (core_service_more(m->core, m->s)->is_isolated) {
-        uint8_t instance = probe_of(m->core, m->goal.origin)->instance;
-        if (!node_takes_commands(node) ||
-            (instance != INSTANCE_FOUND && instance != INSTANCE_POSSIBLE))
-            return false;
+    const struct member *origin = core_member(m->core, m->goal.origin);
+    const struct node *node = core_node(m->core, origin->node);
+    bool is_elsewhere = m->goal.member != m->goal.origin;
+    bool is_isolated = core_service_more(m->core, m->s)->is_isolated;
+    if (is_elsewhere && is_isolated && node_takes_commands(node) &&
+        probe_is_positive(m->core, m->goal.origin)) {
         rule_decide(m->d, NULL, RULE_PROBE_FIRST, "it may run on %s again", node->name);
         return abandon(m);
     }
-    int64_t due_ms =
-        core_member_more(m->core, core_member(m->core, m->goal.origin))->unconfirmed_stop_ms;
+    if ((is_isolated || !is_elsewhere) && order_find_going(m->core, m->service).service == NONE)
+        return false;
+    int64_t due_ms = core_member_more(m->core, origin)->unconfirmed_stop_ms;
     if (due_ms > m->core->at_ms)
         rule_wake(m->d, due_ms);
-    return due_ms != 0 && due_ms <= m->core->at_ms && node_takes_commands(node) &&
-           (ledger_is_busy(core_member(m->core, m->goal.origin)) || take(m, ACTION_CLEAR, ""));
+    return order_has_origin_back(m->core, m->s) &&
+           (ledger_is_busy(origin) || take(m, ACTION_CLEAR, ""));
 }
 
 /* ---------------------------------------------------------------- the new instance */
@@ -457,6 +466,7 @@ static const struct {
     {AT(SET), run_hook},
     {AT(SET) | AT(LEAVING) | AT(BETWEEN), follow_group},
     {AT(SET) | AT(BETWEEN), check_target},
+    {AT(SET), stop_for_base},
     {AT(SET), check_reason},
     {AT(SET) | AT(LEAVING), leave_lost_node},
     {AT(SET), stop},

@@ -19,6 +19,9 @@ enum action plan_stray_address(const struct core *core, int32_t service, struct 
 
 enum action plan_restart(const struct core *core, int32_t member, struct decision *d);
 
+/* Returns false unless the member has an instance in the wrong place, which can be stopped now. */
+bool plan_stray(const struct core *core, int32_t member, struct decision *d, enum action *action);
+
 /* Returns false if the instance has no reason to be stopped or started as part of a clone. */
 bool plan_clone(const struct core *core, int32_t member, struct decision *d, enum action *action);
 

@@ -130,9 +130,10 @@ static bool may_have_role(const struct core *core, int32_t member)
 bool order_takes_over(const struct core *core, const struct service *s)
 {
     struct ledger_goal goal = ledger_goal(s);
-    return goal.origin == NONE && goal.member != NONE &&
-           (!service_has_start(s) || probe_of(core, goal.member)->instance == INSTANCE_FOUND ||
-            may_have_role(core, goal.member));
+    if (goal.origin != NONE || goal.member == NONE || !service_has_start(s))
+        return goal.origin == NONE && goal.member != NONE;
+    return ledger_instance_of(core, goal.member)->booted_ms == 0 &&
+           (instances_is_found(core, goal.member) || may_have_role(core, goal.member));
 }
 
 /* A hook may still refuse the move, and a goal whose node was given up is about to be abandoned. */
@@ -146,6 +147,11 @@ static bool is_leaving(const struct core *core, const struct service *s)
 static bool is_gone(const struct service *s)
 {
     return !s->is_spread && !ledger_is_moving(s) && s->active == NONE && s->from != NONE;
+}
+
+bool order_is_going(const struct core *core, const struct service *s)
+{
+    return is_leaving(core, s) || is_gone(s);
 }
 
 struct going order_find_going(const struct core *core, int32_t service)
@@ -168,7 +174,7 @@ struct going order_find_going_on(const struct core *core, int32_t service, int32
             continue;
         int32_t restarted = local != NONE ? local : order_find_restarted(core, s);
         if (local != NONE ? !is_interrupted(core, local)
-                          : restarted == NONE && !is_leaving(core, s) && !is_gone(s))
+                          : restarted == NONE && !order_is_going(core, s))
             continue;
         bool is_nowhere = local == NONE && is_gone(s);
         uint64_t index = restarted == NONE ? ledger_move_command(s).id
@@ -236,13 +242,21 @@ static bool is_about_to_be_fenced(const struct core *core, int32_t member)
                              fence_is_wanted(core, node, &wish)));
 }
 
+bool order_has_origin_back(const struct core *core, const struct service *s)
+{
+    if (ledger_progress(s) != GOAL_BETWEEN || s->from == NONE)
+        return false;
+    int64_t due_ms = core_member_more(core, core_member(core, s->from))->unconfirmed_stop_ms;
+    return due_ms != 0 && due_ms <= core->at_ms && node_takes_commands(core_node_of(core, s->from));
+}
+
 static bool may_be_active(const struct core *core, int32_t service, int32_t base)
 {
     const struct service *s = core_service(core, service);
     if (is_left_alone(core, service, base))
         return false;
     return (s->active != NONE && ledger_progress(s) != GOAL_BETWEEN) ||
-           unconfirmed_stop_comes_first(core, s) ||
+           unconfirmed_stop_comes_first(core, s) || order_has_origin_back(core, s) ||
            is_about_to_be_fenced(core, find_detached(core, service));
 }
 
@@ -267,7 +281,10 @@ int32_t order_find_active_user(const struct core *core, int32_t service)
 int32_t order_find_user_of(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
-    int32_t i = order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;
+    bool is_last = core_service(core, service)->active == NONE &&
+                   core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0;
+    int32_t i =
+        is_last || order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;
     return i != NONE ? i : find_user(core, service, member);
 }
 
@@ -293,8 +310,9 @@ static bool has_stuck_instance(const struct core *core, int32_t user, int32_t ba
 
 int64_t order_retry_ms(const struct core *core, const struct service *s)
 {
-    bool was_for_others =
-        ledger_was_moved_by(s, RULE_ORDERED) || ledger_was_moved_by(s, RULE_TOGETHER);
+    bool was_for_others = ledger_was_moved_by(s, RULE_ORDERED) ||
+                          ledger_was_moved_by(s, RULE_TOGETHER) ||
+                          ledger_was_moved_by(s, RULE_PROBE_FIRST);
     int64_t first_ms = was_for_others ? RETRY_FOR_OTHERS_MS : STOP_AGAIN_MS;
     if (service_settings(s)->hold_down_ms > first_ms)
         first_ms = service_settings(s)->hold_down_ms;
@@ -322,15 +340,15 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
     const struct service *s = core_service(core, service);
     struct decision unused = {.wake_ms = NEVER_MS};
     char wait[32];
-    int32_t detached =
-        terms.may_fence_any || terms.outage_ms != 0 ? NONE : find_detached(core, service);
+    int32_t detached = terms.may_fence_lost ? NONE : find_detached(core, service);
     if (ledger_awaited(s) == COMMAND_FENCE && !terms.may_fence_lost &&
         node_standing(core_node_of(core, s->from)) == STANDING_LOST)
         detached = s->from;
     if (detached != NONE)
         return explain_unreachable(s, core_node_of(core, detached), trace, d);
-    if (ledger_is_moving(s) || s->active == NONE || is_left_alone(core, service, base) ||
-        s->fencing == FENCING_NONE || ledger_instance_of(core, s->active)->is_declared)
+    if ((ledger_is_moving(s) && !ledger_has_failed_stop(s)) || s->active == NONE ||
+        is_left_alone(core, service, base) || s->fencing == FENCING_NONE ||
+        ledger_instance_of(core, s->active)->is_declared)
         return false;
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);

@@ -35,6 +35,9 @@ struct going {
 /* Is its goal only to place it where it runs already, which its dependants do not notice? */
 bool order_takes_over(const struct core *core, const struct service *s);
 
+/* Do its dependants have to stop, because it is being moved or is active nowhere? */
+bool order_is_going(const struct core *core, const struct service *s);
+
 struct going order_find_going(const struct core *core, int32_t service);
 struct going order_find_going_on(const struct core *core, int32_t service, int32_t node);
 
@@ -59,15 +62,20 @@ void order_explain_missing(const struct core *core, int32_t missing, enum rule r
                            struct rule_trace *trace, struct decision *d);
 
 /* Has its stop just failed? That may still have ended it, which only new results can show. */
-bool order_awaits_recheck(const struct core *core, const struct service *s, struct decision *d);
+bool order_awaits_recheck(const struct core *core, int32_t member, struct decision *d);
 
-/* Returns a service that this one comes `after`, and that is about to be started, or NONE. */
+/* Returns a service that this one comes `after`, and that is about to be started or restarted, or
+ * NONE. That one may itself wait for this one, so no wait for it is longer than EARLIER_MS. */
+enum { EARLIER_MS = 60000 };
 int32_t order_find_earlier(const struct core *core, int32_t service);
 
 /* ---- what lies above it */
 
 /* Would a restart of this member take away what other services require? */
 bool order_is_needed(const struct core *core, int32_t member);
+
+/* Has the node returned that its open move has left without a stop? */
+bool order_has_origin_back(const struct core *core, const struct service *s);
 
 /* Returns a dependant that may be active, or NONE. */
 int32_t order_find_active_user(const struct core *core, int32_t service);

@@ -13,6 +13,7 @@
  * - addresses.c: the goals of single addresses, which active/active services have.
  * - restarts.c: the steps of a restart, which changes no goal.
  * - clones.c: the stops and starts of instances that run everywhere.
+ * - strays.c: the stops of instances that are active in the wrong place.
  * - order.c and supply.c: what the ties between services mean for their stops and their starts.
  *
  * Those files change nothing, so the same functions decide, explain and forecast. */

@@ -90,7 +90,8 @@ static enum rule noted_rule(const struct core *core, int32_t member, enum rule r
         rule == RULE_BUSY || rule == RULE_MANY_AT_ONCE || rule == RULE_RESTART_FIRST;
     const struct service *s = core_service(core, core_member(core, member)->service);
     return decide_doubts_failure(rule) || ledger_instance_of(core, member)->is_halted ||
-                   (awaits_restart && (s->can_restart || s->is_clone))
+                   (awaits_restart &&
+                    (s->can_restart || s->is_clone || ledger_needs_stop(core, member)))
                ? rule
                : RULE_NONE;
 }
@@ -125,7 +126,7 @@ static bool is_calm(const struct core *core, const struct service *s, struct dec
 {
     if (ledger_is_moving(s) || (d->rule != RULE_HEALTHY && d->rule != RULE_FAILBACK_MANUAL) ||
         !move_remembers_failure(core, s) || !node_is_reached(core_node_of(core, s->active)) ||
-        order_awaits_recheck(core, s, d))
+        order_awaits_recheck(core, s->active, d))
         return false;
     int64_t due_ms = ledger_was_moved_by(s, RULE_ROLE_LEASE) ? order_retry_ms(core, s) : 0;
     if (due_ms > core->at_ms)

@@ -21,6 +21,7 @@
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/way_back.h"
+#include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -35,28 +36,34 @@ static bool works(const struct look *l)
 
 /* ---------------------------------------------------------------- failures */
 
-/* An obstacle must not keep the other reasons from helping. */
+/* An obstacle must not keep the other reasons from helping, so this tries the holds beforehand. */
+static bool can_go(struct look *l, int32_t target, enum rule rule, unsigned holds,
+                   struct decision *attempt)
+{
+    *attempt = *l->d;
+    bool is_held = holds_apply(
+        &(struct wish){l->core, l->wish.service, target, rule, holds, NULL, attempt, NULL});
+    rule_wake(l->d, attempt->wake_ms);
+    return !is_held;
+}
+
 static bool must_return(struct look *l)
 {
     struct decision attempt = *l->d;
-    struct wish wish = l->wish;
-    wish.target = way_back_find_for_group(l->core, l->service);
+    int32_t target = way_back_find_for_group(l->core, l->service);
     bool is_failback = planned_move_find_routed(l->core, l->service) != NONE;
-    if (wish.target == NONE)
+    if (target == NONE)
         return false;
-    wish.holds = l->wish.holds |= is_failback ? HOLD_MANY | HOLD_HOLD_DOWN : 0;
-    wish.trace = NULL;
-    wish.d = &attempt;
+    l->wish.holds |= is_failback ? HOLD_MANY | HOLD_HOLD_DOWN : 0;
     if ((l->s->active == NONE ||
          !decide_is_held(l->core, look_active(l)->node, l->service, NULL, &attempt)) &&
-        !holds_apply(&wish))
-        return look_want(l, wish.target,
+        can_go(l, target, l->wish.rule, l->wish.holds, &attempt))
+        return look_want(l, target,
                          is_failback
                              ? _("its provider fails, and clients still arrive there")
                              : _("the planned move is undone, because its provider has failed"));
-    rule_wake(l->d, attempt.wake_ms);
     rule_pass(l->trace, RULE_PROVIDER, "it cannot return to %s yet: %s",
-              core_node_of(l->core, wish.target)->name, attempt.text);
+              core_node_of(l->core, target)->name, attempt.text);
     return false;
 }
 
@@ -79,7 +86,8 @@ static bool has_expired(struct look *l)
     if (!role_lease_has_expired(l->core, l->s->active) || !node_is_reached(look_node(l)))
         return false;
     if (core_member_more(l->core, look_active(l))->failed_stops == 0 || l->head != l->s ||
-        look_find_other(l) == NONE)
+        look_find_other(l) == NONE ||
+        !can_go(l, look_find_other(l), RULE_MOVE, HOLD_DATA, &(struct decision){0}))
         return look_want(l, l->s->active, why);
     l->wish.rule = RULE_MOVE;
     l->wish.holds = HOLDS_OF_LOSS;
@@ -89,7 +97,7 @@ static bool has_expired(struct look *l)
 bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, struct decision *d)
 {
     const struct node *node = core_node_of(core, member);
-    int64_t due_ms = node->reach_since_ms + SILENT_MS;
+    int64_t due_ms = controllers_lost_node_ms(core, node) + SILENT_MS;
     if (!node->is_silent || !node_is_unreachable(node) || node->keeping == KEEPING_YES ||
         (has_lease && node->keeping == KEEPING_UNSEEN) ||
         core_member(core, member)->verdict == STATE_CRITICAL ||
@@ -114,9 +122,12 @@ static bool is_lost(struct look *l)
     return look_fail_over(l, why);
 }
 
+/* A failover starts the new definition, too, and may enforce the stop. */
 static bool is_redefined(struct look *l)
 {
     return ledger_is_outdated(l->core, l->s->active) && service_has_stop(l->s) &&
+           (look_active(l)->verdict != STATE_CRITICAL || l->head != l->s ||
+            look_find_other(l) == NONE) &&
            node_is_reached(look_node(l)) &&
            (!l->s->is_clone || plan_may_renew(l->core, l->s->active, l->d)) &&
            look_want(l, l->s->active, _("its definition has changed"));
@@ -188,7 +199,8 @@ static bool has_lost_role(struct look *l)
 {
     if (!works(l) || !probe_has_lost_role(l->core, l->s->active) || !node_is_reached(look_node(l)))
         return false;
-    if (!ledger_was_moved_by(l->s, RULE_ROLE_LEASE)) /* That was this very try. */
+    /* Otherwise the stop has failed in this very try. */
+    if (!ledger_was_moved_by(l->s, RULE_ROLE_LEASE) && !ledger_was_moved_by(l->s, RULE_PROBE_FIRST))
         l->wish.holds &= ~(unsigned)HOLD_FAILED_STOP;
     /* The end of its lease would stop a member that has booted as a master. */
     if (role_lease_of(l->core, l->s) != NULL)
@@ -196,6 +208,13 @@ static bool has_lost_role(struct look *l)
     return look_want(l, l->s->active,
                      ledger_has_failed_stop(l->s) ? _("it may have been demoted")
                                                   : _("its node has restarted"));
+}
+
+/* Clients do not wait for the next try of a demotion that may have worked. */
+static bool may_be_demoted(struct look *l)
+{
+    return ledger_has_failed_stop(l->s) && role_lease_of(l->core, l->s) == NULL &&
+           l->core->at_ms < order_retry_ms(l->core, l->s) && has_lost_role(l);
 }
 
 /* A restart comes first, and what holds that may hold the move as well. */
@@ -373,6 +392,7 @@ const struct reason plan_reasons[] = {
     {RULE_PAUSED, OF_PLACED, 0, is_held},
     {RULE_ROLE_LEASE, OF_PLACED, HOLDS_IN_PLACE, has_expired},
     {RULE_OUT_OF_REACH, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_LOSS, is_lost},
+    {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, may_be_demoted},
     {RULE_DRAIN, OF_HEAD, HOLDS_OF_PLAN, is_drained},
     {RULE_DEPENDENCY, OF_HEAD, HOLDS_OF_ALL, is_halted},
     {RULE_REDEFINED, OF_PLACED, HOLDS_IN_PLACE, is_redefined},

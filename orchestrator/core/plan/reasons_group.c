@@ -66,6 +66,8 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (is_avoided(l->core, place))
         return _("it could not be started again");
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
+        !ledger_is_halting(l->core, place) &&
+        !(l->s->is_clone && ledger_is_unstarted(l->core, place)) &&
         !decide_can_restart(l->core, place))
         return verdict_explain_member(l->core, place, text);
     return look_lacks_base(l, place, text) || !fit_has_room(l->core, place, text) ? text : NULL;
@@ -95,7 +97,7 @@ bool reason_is_left_behind(struct look *l)
         return false;
     int32_t origin = dependency_member_on(l->core, look_head(l), look_active(l)->node);
     bool is_stuck =
-        ledger_has_failed_stop(l->s) ||
+        (ledger_has_failed_stop(l->s) && l->core->at_ms < order_retry_ms(l->core, l->s)) ||
         order_is_blocked(l->core, l->service,
                          holds_stop_terms(l->core, l->service, NONE, RULE_TOGETHER), NULL, &unused);
     text_format(why, sizeof(why), _("%s belongs with it, and could not be stopped"),

@@ -56,13 +56,26 @@ bool plan_holds_restart(const struct core *core, int32_t member, bool is_request
                       d);
 }
 
+static bool awaits_earlier(const struct core *core, int32_t member, struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    int32_t earlier = order_find_earlier(core, m->service);
+    if (earlier == NONE || m->verdict != STATE_CRITICAL || core->at_ms >= m->since_ms + EARLIER_MS)
+        return false;
+    rule_wake(d, m->since_ms + EARLIER_MS);
+    rule_decide(d, NULL, RULE_WAITING, "%s is started first",
+                service_name(core_service(core, earlier)));
+    return true;
+}
+
 void plan_decide_restart(const struct core *core, int32_t member, struct rule_trace *trace,
                          struct decision *d)
 {
     decide_member(core, member, NULL, d);
     struct decision held = *d;
     bool may_act = d->acts || (d->rule == RULE_RESTART_FIRST && core_is_active(core, member));
-    if (may_act && plan_holds_restart(core, member, false, NULL, &held)) {
+    if (may_act && (plan_holds_restart(core, member, false, NULL, &held) ||
+                    (d->acts && awaits_earlier(core, member, &held)))) {
         *d = held;
         d->acts = false;
         rule_add(trace, d->rule, d->rule == RULE_DEPENDENCY, d->text);
@@ -84,8 +97,8 @@ static enum action begin_command(const struct core *core, int32_t member, struct
     struct stop_terms terms = {.index = ledger_member_command(core, member).id};
     if (s->is_stopped)
         return end(d, "");
-    if (!s->can_restart || ledger_is_outdated(core, member) || ledger_is_moving(s) ||
-        (s->run == RUN_ACTIVE && s->active != member))
+    if (!s->can_restart || ledger_is_outdated(core, member) ||
+        ledger_move_forbids_restart(core, member) || (s->run == RUN_ACTIVE && s->active != member))
         return end(d, "restart abandoned: the policy has changed");
     if (m->verdict <= STATE_WARNING && core_member_more(core, m)->tries > 0)
         return end(d, "restart abandoned: it works again");
@@ -146,7 +159,7 @@ static enum action choose(const struct core *core, int32_t member, struct decisi
     struct ledger_command command = ledger_member_command(core, member);
     bool is_late = core->at_ms >= command.deadline_ms;
     enum action action = ACTION_NONE;
-    if (plan_clone(core, member, d, &action))
+    if (plan_stray(core, member, d, &action) || plan_clone(core, member, d, &action))
         return action;
     if (command.kind == COMMAND_NONE &&
         core_service(core, core_member(core, member)->service)->is_stopped)

@@ -6,12 +6,14 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/need.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/address_loss.h"
+#include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/pause.h"
@@ -52,12 +54,16 @@ static bool has_lost_address(const struct core *core, int32_t member, struct dec
 /* Checks that were asked to run at once have reported a failure by then. */
 enum { RECHECK_MS = 2000 };
 
-bool order_awaits_recheck(const struct core *core, const struct service *s, struct decision *d)
+bool order_awaits_recheck(const struct core *core, int32_t member, struct decision *d)
 {
-    int64_t age_ms = core->at_ms - core_service_more(core, s)->moved_ms;
-    if (!s->has_users || !ledger_has_failed_stop(s) || s->active == NONE || age_ms >= RETURN_MS)
+    int64_t doubted_ms = ledger_instance_of(core, member)->doubted_ms;
+    int64_t age_ms = core->at_ms - doubted_ms;
+    if (doubted_ms == 0 || age_ms >= RETURN_MS ||
+        !core_service(core, core_member(core, member)->service)->has_users)
         return false;
-    int32_t i = core_member(core, s->active)->checks;
+    if (probe_of(core, member)->is_in_doubt && probe_is_awaited(core, member))
+        return true;
+    int32_t i = core_member(core, member)->checks;
     while (i != NONE && age_ms >= RECHECK_MS && !core_is_doubted(core, i))
         i = core_check(core, i)->next;
     if (i != NONE)
@@ -127,9 +133,9 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
         (is_in_doubt && node_is_unreachable(node)) || has_lost_role(core, member) ||
         has_lost_address(core, member, d))
         return SUPPLY_LACKING;
-    if (order_awaits_recheck(core, core_service(core, m->service), d))
+    if (order_awaits_recheck(core, member, d))
         return SUPPLY_COMING;
-    if (more->probe.has_booted)
+    if (more->probe.is_in_doubt)
         return probe_is_awaited(core, member) ? SUPPLY_COMING : SUPPLY_LACKING;
     if (core->at_ms >= trusted_from_ms(core, member))
         return SUPPLY_THERE;
@@ -147,7 +153,9 @@ static enum supply judge_spread(const struct core *core, const struct service *s
         const struct node *node = core_node_of(core, i);
         int64_t from_ms =
             node_is_unreachable(node) ? node->reach_since_ms + RETURN_MS : proven_from_ms(core, i);
-        proven += from_ms <= core->at_ms && core_member(core, i)->verdict <= STATE_WARNING;
+        proven += from_ms <= core->at_ms && core_member(core, i)->verdict <= STATE_WARNING &&
+                  !core_member_more(core, core_member(core, i))->is_restart_doubtful &&
+                  !ledger_is_halting(core, i) && !order_awaits_recheck(core, i, d);
         if (from_ms > core->at_ms)
             rule_wake(d, from_ms);
     }
@@ -223,6 +231,17 @@ void order_explain_missing(const struct core *core, int32_t missing, enum rule r
                                                       : _("does not work yet"));
 }
 
+/* Only its first try is worth a wait. */
+static bool is_about_to_restart(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    struct decision d;
+    if (m->verdict != STATE_CRITICAL || ledger_is_busy(m))
+        return restart_is_open(m) && core_member_more(core, m)->tries <= 1;
+    decide_member(core, member, NULL, &d);
+    return core_member_more(core, m)->tries == 0 && (d.acts || d.rule == RULE_STALE);
+}
+
 /* `after` is only a preference, so nothing waits for a service that is stuck. */
 static bool is_about_to_start(const struct core *core, int32_t service)
 {
@@ -232,9 +251,10 @@ static bool is_about_to_start(const struct core *core, int32_t service)
     int32_t head = dependency_head(core, service);
     if (ledger_is_moving(s))
         return fence_awaited(core, service) == NONE;
-    if (s->is_spread || s->active != NONE ||
-        (missing.service != NONE && !missing.is_coming &&
-         !is_about_to_start(core, missing.service)))
+    if (s->active != NONE)
+        return is_about_to_restart(core, s->active);
+    if (s->is_spread || (missing.service != NONE && !missing.is_coming &&
+                         !is_about_to_start(core, missing.service)))
         return false;
     if (head != service)
         return can_follow(core, service) || is_about_to_start(core, head);

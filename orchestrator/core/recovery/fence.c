@@ -246,7 +246,7 @@ void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct 
         node->former_boot = node->boot;
     if (is_new) {
         ledger_withdraw_starts(core, i, effects);
-        probe_note_boot(core, i);
+        probe_note_boot(core, i, effects);
     }
     if (is_new || node->boot == 0)
         node->boot = boot;

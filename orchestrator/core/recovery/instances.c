@@ -7,18 +7,15 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/probe.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
-#include "orchestrator/core/rules/tie_walk.h"
 
 /* Another cluster manager may start it again each time, and Ephor does not fight that. */
 enum { STOPS_MAX = 3, STOPS_WINDOW_MS = 3600000 };
-
-enum { BUSY_MS = 500 };
 
 enum { RANK_FOLLOWER = 1, RANK_ADDRESS = 2, RANK_HEAD = 4, RANK_FOUND = 8 };
 
@@ -28,6 +25,16 @@ enum { RANK_FOLLOWER = 1, RANK_ADDRESS = 2, RANK_HEAD = 4, RANK_FOUND = 8 };
 static const struct service *service_of(const struct core *core, int32_t member)
 {
     return core_service(core, core_member(core, member)->service);
+}
+
+/* The comparison of positions deals with the other primaries that no stop is due for. */
+static bool is_stray_primary(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct replication *r = replication_of(core, m->service);
+    return r != NULL && core->rules >= RULES_PLANNER && ledger_needs_stop(core, member) &&
+           node_is_reached(core_node(core, m->node)) &&
+           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
 }
 
 static enum instance_state instance_of(const struct core *core, int32_t member)
@@ -57,6 +64,11 @@ bool instances_is_unlocated(const struct core *core, int32_t member)
     const struct replication *r = replication_of(core, core_member(core, member)->service);
     return service_of(core, member)->active == NONE &&
            (r != NULL ? !r->is_reported : is_being_probed(core, member));
+}
+
+bool instances_is_found(const struct core *core, int32_t member)
+{
+    return instance_of(core, member) == INSTANCE_FOUND || is_stray_primary(core, member);
 }
 
 bool instances_may_exist(const struct core *core, const struct service *s)
@@ -133,7 +145,7 @@ static struct ranking rank_members(const struct core *core, const struct service
 static bool is_certain(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    if (probe_of(core, member)->monitor != MONITOR_NONE ||
+    if (probe_of(core, member)->monitor != MONITOR_NONE || ledger_is_outdated(core, member) ||
         (instances_rank(core, member) & RANK_ADDRESS) != 0)
         return true;
     if (core_service_more(core, s)->ties[0].kind != DEPENDENCY_NONE && !s->is_observed)
@@ -236,8 +248,13 @@ bool instances_is_heir(const struct core *core, int32_t member)
         ledger_is_moving(s) || s->active == NONE || s->active == member)
         return false;
     const struct member *active = core_member(core, s->active);
-    return active->verdict == STATE_CRITICAL && !ledger_is_busy(active) &&
-           node_is_reached(core_node(core, active->node)) && rank_members(core, s).best == member &&
+    int32_t head = dependency_head(core, active->service);
+    int32_t place = dependency_member_on(core, head, core_member(core, member)->node);
+    if (core->rules >= RULES_PLANNER && role_lease_has_expired(core, s->active))
+        return false;
+    return place != NONE && core_is_fit(core, place, NULL) && active->verdict == STATE_CRITICAL &&
+           !ledger_is_busy(active) && node_is_reached(core_node(core, active->node)) &&
+           rank_members(core, s).best == member &&
            core_member_more(core, core_member(core, member))->unconfirmed_stop_ms == 0 &&
            core_is_fit(core, member, NULL);
 }
@@ -285,47 +302,23 @@ static const char *find_obstacle(const struct core *core, int32_t member)
     return keeps_returning(core, member) ? _("something keeps starting it") : NULL;
 }
 
-static bool is_being_left(const struct core *core, int32_t member)
+bool instances_is_stray(const struct core *core, int32_t member)
+{
+    return is_being_probed(core, member) || is_surplus(core, member);
+}
+
+bool instances_is_in_hand(const struct core *core, int32_t member)
+{
+    return find_obstacle(core, member) == NULL;
+}
+
+bool instances_stop_takes_turn(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    return ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
+    return may_be_active(core, member) && !ledger_is_moving(s) && s->active != NONE;
 }
 
-static bool requires_directly(const struct core *core, int32_t user, int32_t base)
-{
-    for (int32_t i = NONE; (i = dependency_next(core, user, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (i == base)
-            return true;
-    return false;
-}
-
-/* A failed stop is no stop, so it holds the instances beneath it. */
-static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
-{
-    int32_t user = core_member(core, member)->service;
-    bool is_stray = is_being_probed(core, member) || is_surplus(core, member);
-    if (core->rules < RULES_PLANNER)
-        return is_stray && find_obstacle(core, member) == NULL &&
-               requires_directly(core, user, base);
-    bool is_stuck = instance_of(core, member) == INSTANCE_FOUND &&
-                    core_member_more(core, core_member(core, member))->failed_stops > 0;
-    return (is_stray || ledger_needs_stop(core, member) || is_being_left(core, member)) &&
-           (is_stuck || find_obstacle(core, member) == NULL) && user != base &&
-           tie_walk_find_first(core, user, base) != NONE;
-}
-
-static bool awaits_dependant(const struct core *core, const struct member *m)
-{
-    if (!core_service(core, m->service)->is_tied)
-        return false;
-    for (int32_t i = core_node(core, m->node)->members; i != NONE;
-         i = core_member(core, i)->next_on_node)
-        if (is_in_the_way(core, i, m->service))
-            return true;
-    return false;
-}
-
-bool instances_prepare_stop(struct core *core, int32_t member)
+void instances_prepare_stop(struct core *core, int32_t member)
 {
     struct member *m = core_member(core, member);
     if (core_member_more(core, m)->unconfirmed_stop_ms == 0 && is_surplus(core, member) &&
@@ -334,17 +327,6 @@ bool instances_prepare_stop(struct core *core, int32_t member)
         if (instance_of(core, member) == INSTANCE_FOUND)
             budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);
     }
-    int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
-    if (due_ms == 0 || due_ms > core->at_ms)
-        return true;
-    /* A boot concerns all services of a node at once. A move has had its turn already. */
-    if (may_be_active(core, member) && !ledger_is_moving(service_of(core, member)) &&
-        service_of(core, member)->active != NONE &&
-        !command_limit_has_room(core, m->node, NULL, &(struct decision){.wake_ms = NEVER_MS})) {
-        core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms + BUSY_MS;
-        return true;
-    }
-    return !awaits_dependant(core, m);
 }
 
 /* ---------------------------------------------------------------- starts */
@@ -353,9 +335,15 @@ static enum rival judge_rival(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
     if (member == s->active || !service_has_stop(s) ||
-        (instance_of(core, member) != INSTANCE_UNPROBED && !may_be_active(core, member)))
+        (instance_of(core, member) != INSTANCE_UNPROBED && !may_be_active(core, member) &&
+         !is_stray_primary(core, member)))
         return RIVAL_NONE;
     return find_obstacle(core, member) == NULL ? RIVAL_PASSING : RIVAL_LASTING;
+}
+
+bool instances_is_rival(const struct core *core, int32_t member)
+{
+    return judge_rival(core, member) != RIVAL_NONE;
 }
 
 static void describe_rival(const struct core *core, int32_t member, char text[LINE_SIZE])
@@ -369,7 +357,7 @@ static void describe_rival(const struct core *core, int32_t member, char text[LI
                     _("it may be active on %s, which is unreachable over SSH; if that is off, run "
                       "'ephorctl fence %s --done'"),
                     node->name, node->name);
-    else if (instance_of(core, member) == INSTANCE_FOUND)
+    else if (instances_is_found(core, member))
         text_format(text, LINE_SIZE, _("it is active on %s, too (%s): stop it there"), node->name,
                     obstacle);
     else if (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL)
@@ -386,7 +374,7 @@ enum rival instances_find_rival(const struct core *core, int32_t target, struct 
     const struct service *s = service_of(core, target);
     int32_t passing = NONE;
     char text[LINE_SIZE];
-    if (!probe_applies(core, core_member(core, target)->service) || s->fencing == FENCING_NONE)
+    if (s->fencing == FENCING_NONE)
         return RIVAL_NONE;
     FOR_EACH_MEMBER (s, i) {
         enum rival rival = i == target ? RIVAL_NONE : judge_rival(core, i);
@@ -405,12 +393,12 @@ enum rival instances_find_rival(const struct core *core, int32_t target, struct 
     return RIVAL_PASSING;
 }
 
-/* An agent promotes the active member again after its restart. */
+/* An agent promotes the active member again after its restart, and a server may keep its role. */
 bool instances_restart_activates(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    if (s->active != member)
-        return false;
+    if (s->active != member || core->rules >= RULES_PLANNER)
+        return s->active == member;
     FOR_EACH_MEMBER (s, i)
         if (s->run == RUN_ACTIVE || probe_of(core, i)->monitor == MONITOR_AGENT)
             return true;
@@ -454,15 +442,14 @@ enum state instances_problem(const struct core *core, int32_t service, char text
                     core_node_of(core, s->active)->name);
         state = STATE_WARNING;
     }
-    if (s->active == NONE || !probe_applies(core, service))
+    if (s->active == NONE)
         return state;
     if (s->is_observed && needs_choice(core, s, NULL, &d)) {
         text_copy(text, LINE_SIZE, d.text);
         return STATE_CRITICAL;
     }
     FOR_EACH_MEMBER (s, i) {
-        bool is_found =
-            instance_of(core, i) == INSTANCE_FOUND && node_is_reached(core_node_of(core, i));
+        bool is_found = instances_is_found(core, i) && node_is_reached(core_node_of(core, i));
         if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING || s->is_observed ||
             (!is_found && s->fencing == FENCING_NONE))
             continue;

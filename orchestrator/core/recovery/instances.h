@@ -4,6 +4,9 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
+/* Is this member seen to be active, although Ephor has not made it so? */
+bool instances_is_found(const struct core *core, int32_t member);
+
 /* May a service without an active member be running? */
 bool instances_may_exist(const struct core *core, const struct service *s);
 
@@ -17,9 +20,17 @@ bool instances_decide(const struct core *core, int32_t service, struct rule_trac
 /* Call this when the service gets an active member. In mode observe it reports the other ones. */
 void instances_note_placement(struct core *core, int32_t service, struct effects *effects);
 
-/* Orders the stop of this standby if it may be active. Returns false while any stop there has to
- * wait for those of services that require this one. */
-bool instances_prepare_stop(struct core *core, int32_t member);
+/* Makes the stop of this standby due if it may be active. */
+void instances_prepare_stop(struct core *core, int32_t member);
+
+/* Is this standby about to be stopped, or being probed for that? */
+bool instances_is_stray(const struct core *core, int32_t member);
+
+/* Can Ephor still probe or stop it? */
+bool instances_is_in_hand(const struct core *core, int32_t member);
+
+/* A boot concerns all services of a node at once, so rule 33 applies. A move has had its turn. */
+bool instances_stop_takes_turn(const struct core *core, int32_t member);
 
 /* Returns true, with the reason, if the requested move could start a second instance. */
 bool instances_refuse_move(struct core *core, int32_t target, const struct fact *request,
@@ -36,6 +47,8 @@ enum rival {
     RIVAL_PASSING, /* A probe or a stop is about to settle it. */
     RIVAL_LASTING,
 };
+
+bool instances_is_rival(const struct core *core, int32_t member);
 
 /* May a member be active that is neither the target nor the active one? The worst one settles the
  * decision. */

@@ -20,6 +20,7 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
                                    : r->is_planned && cause_has((enum rule)s->rule, MOVE_IS_PINNED);
     r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
     r->is_chosen = false;
+    r->ended_ms = 0;
     r->accepts_loss = request != NULL && request->request.accepts_loss;
 }
 
@@ -39,6 +40,12 @@ static bool may_have_served_unseen(const struct core *core, const struct replica
            (node_is_unreachable(node) || node->reach_since_ms > r->seen_ms);
 }
 
+/* Other services may keep the comparison waiting long after the old primary has ended. */
+static int64_t find_end_ms(const struct replication *r, const struct service *s)
+{
+    return r->ended_ms != 0 && r->ended_ms < s->since_ms ? r->ended_ms : s->since_ms;
+}
+
 /* After a failure, the policy lets the old primary run on while Ephor waits for its site and its
  * fence, and thus accepts what it writes meanwhile. Returns how much of that came before its
  * clients lost it. */
@@ -52,8 +59,8 @@ static int64_t accepted_wait_ms(const struct core *core, const struct replicatio
     if (node->fence_timeout_ms > 0)
         allowed_ms += (int64_t)core->fence_after_ms + node->fence_timeout_ms;
     int64_t from_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
-    int64_t until_ms =
-        r->cut_off_ms != 0 && r->cut_off_ms < s->since_ms ? r->cut_off_ms : s->since_ms;
+    int64_t end_ms = find_end_ms(r, s);
+    int64_t until_ms = r->cut_off_ms != 0 && r->cut_off_ms < end_ms ? r->cut_off_ms : end_ms;
     if (m->verdict == STATE_OK || m->verdict == STATE_WARNING || until_ms < from_ms)
         return 0;
     return until_ms - from_ms < allowed_ms ? until_ms - from_ms : allowed_ms;
@@ -66,7 +73,7 @@ static struct age count_unread_time(const struct core *core, const struct replic
     const struct member *m = core_member(core, s->from);
     const struct node *node = core_node_of(core, s->from);
     bool is_unseen = may_have_served_unseen(core, r, s);
-    int64_t end_ms = s->since_ms;
+    int64_t end_ms = find_end_ms(r, s);
     if (!is_unseen && m->verdict == STATE_CRITICAL && m->since_ms < end_ms)
         end_ms = m->since_ms;
     if (!is_unseen && node_is_unreachable(node) && node->reach_since_ms < end_ms)
@@ -96,8 +103,10 @@ void move_compare_note_end(struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     struct replication *r = replication_of(core, service);
-    if (r != NULL && s->from != NONE)
-        r->is_outdated = is_outdated(core, r, s);
+    if (r == NULL || s->from == NONE)
+        return;
+    r->ended_ms = core->at_ms;
+    r->is_outdated = is_outdated(core, r, s);
 }
 
 /* Can standbys still receive writes from the old primary? */

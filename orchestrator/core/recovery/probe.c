@@ -109,7 +109,11 @@ static void set_instance(struct core *core, int32_t member, enum instance_state 
         return;
     if (instance == INSTANCE_ABSENT && probe_is_positive(core, member))
         unconfirmed_stop_forget(core, member);
-    if (instance == INSTANCE_FOUND)
+    if (instance == INSTANCE_ABSENT && p->instance == INSTANCE_UNPROBED && s->active != member &&
+        p->monitor == MONITOR_AGENT)
+        ledger_forget_definition(core, member);
+    if (instance == INSTANCE_FOUND &&
+        (s->active != member || p->suspicion != SUSPICION_NONE || s->is_observed))
         journal_add(effects, s->active == NONE || s->is_observed ? SEVERITY_INFO : SEVERITY_WARNING,
                     EVENT_SERVICE, journal_member(core, member, name), "%s",
                     s->run == RUN_ACTIVE ? "runs, although Ephor has not started it"
@@ -209,6 +213,8 @@ static void end_probe(struct core *core, int32_t member, const char *failure,
     if (failure[0] != '\0' && p->failure[0] == '\0' && p->instance == INSTANCE_UNPROBED)
         journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
                     "probe: failed: %s", failure);
+    if (failure[0] != '\0' && p->instance == INSTANCE_UNPROBED) /* The new one may work. */
+        ledger_forget_definition(core, member);
     memset(p->failure, 0, sizeof(p->failure));
     text_copy(p->failure, sizeof(p->failure), failure);
     bool is_clear = p->instance == INSTANCE_ABSENT || p->instance == INSTANCE_MANAGED;
@@ -252,7 +258,7 @@ void probe_outcome(struct core *core, const struct fact *f, struct effects *effe
 static bool is_promoted_again(const struct core *core, const struct service *s)
 {
     return ledger_is_moving(s) &&
-           (core->rules < RULES_PLANNER || ledger_progress(s) >= GOAL_STARTING);
+           (core->rules < RULES_PLANNER || ledger_progress(s) == GOAL_STARTING);
 }
 
 static void review_member(struct core *core, int32_t member, struct effects *effects)
@@ -260,8 +266,8 @@ static void review_member(struct core *core, int32_t member, struct effects *eff
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
     struct member_probe *p = change(core, member);
-    p->has_booted &= s->active == member && p->instance != INSTANCE_FOUND;
-    bool is_managed = s->active == member && !s->is_observed && !p->has_booted;
+    p->is_in_doubt &= s->active == member && p->instance != INSTANCE_FOUND;
+    bool is_managed = s->active == member && !s->is_observed && !p->is_in_doubt;
     if (is_managed && (p->instance != INSTANCE_ABSENT ||
                        (p->monitor == MONITOR_NONE && is_promoted_again(core, s))))
         set_instance(core, member, INSTANCE_MANAGED, effects);
@@ -304,10 +310,10 @@ static void review_replica(struct core *core, const struct replication *r, int32
 {
     const struct service *s = core_service(core, r->service);
     struct member_probe *p = change(core, member);
-    p->has_booted &= s->active == member &&
-                     (core->at_ms < probe_read_ms(core, member) ||
-                      replication_replica(core, r, member)->position.role == POSITION_STANDBY ||
-                      !replication_replica(core, r, member)->position.is_known);
+    p->is_in_doubt &= s->active == member &&
+                      (core->at_ms < probe_read_ms(core, member) ||
+                       replication_replica(core, r, member)->position.role == POSITION_STANDBY ||
+                       !replication_replica(core, r, member)->position.is_known);
     if (p->instance == INSTANCE_UNPROBED) {
         p->instance = INSTANCE_MANAGED;
         p->due_ms = s->active == NONE ? 0 : core->at_ms + BOOTING_MS;
@@ -333,13 +339,13 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
          i++) {
         uint8_t before = probe_of(core, i)->instance;
-        bool had_booted = probe_of(core, i)->has_booted;
+        bool was_in_doubt = probe_of(core, i)->is_in_doubt;
         if (r != NULL)
             review_replica(core, r, i);
         else
             review_member(core, i, effects);
         is_changed |=
-            probe_of(core, i)->instance != before || probe_of(core, i)->has_booted != had_booted;
+            probe_of(core, i)->instance != before || probe_of(core, i)->is_in_doubt != was_in_doubt;
     }
     return is_changed;
 }
@@ -349,7 +355,7 @@ int64_t probe_next_ms(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     int64_t next_ms = NEVER_MS;
     if (replication_of(core, service) != NULL && s->active != NONE &&
-        probe_of(core, s->active)->has_booted && probe_is_awaited(core, s->active))
+        probe_of(core, s->active)->is_in_doubt && probe_is_awaited(core, s->active))
         return probe_read_ms(core, s->active);
     if (!probe_applies(core, service))
         return next_ms;
@@ -379,13 +385,18 @@ static void note_command(struct core *core, int32_t member)
         change(core, member)->suspicion = SUSPICION_NONE;
 }
 
+static void trust_monitor(struct core *core, int32_t member, struct effects *effects)
+{
+    if (probation_note_start(core, member) && core_is_gathered(core, NULL, NULL))
+        verdict_refresh_member(core, member, effects);
+}
+
 void probe_note_start(struct core *core, int32_t member, struct effects *effects)
 {
     note_command(core, member);
-    if (probation_note_start(core, member) && core_is_gathered(core, NULL, NULL))
-        verdict_refresh_member(core, member, effects);
-    if (probe_of(core, member)->has_booted)
-        change(core, member)->has_booted = false;
+    trust_monitor(core, member, effects);
+    if (probe_of(core, member)->is_in_doubt)
+        change(core, member)->is_in_doubt = false;
     if (ledger_instance_of(core, member)->booted_ms != 0)
         core_change_member(core, core_member(core, member))->instance.booted_ms = 0;
 }
@@ -428,6 +439,12 @@ void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
     note_change(core, member);
 }
 
+void probe_note_assumed_stop(struct core *core, int32_t member)
+{
+    if (probe_of(core, member)->is_in_doubt && probe_of(core, member)->suspicion == SUSPICION_NONE)
+        change(core, member)->instance = INSTANCE_MANAGED;
+}
+
 void probe_note_halt(struct core *core, int32_t member)
 {
     if (probe_of(core, member)->instance == INSTANCE_FOUND)
@@ -457,26 +474,41 @@ static bool is_unwatched_master(const struct core *core, int32_t member)
 
 bool probe_has_lost_role(const struct core *core, int32_t member)
 {
-    return probe_of(core, member)->instance == INSTANCE_ABSENT &&
-           probe_of(core, member)->monitor == MONITOR_NONE &&
-           probe_applies(core, core_member(core, member)->service) &&
-           is_unwatched_master(core, member);
+    const struct member_probe *p = probe_of(core, member);
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (p->instance != INSTANCE_ABSENT || !probe_applies(core, core_member(core, member)->service))
+        return false;
+    return p->monitor == MONITOR_NONE
+               ? is_unwatched_master(core, member)
+               : p->is_in_doubt && s->can_promote && ledger_has_failed_stop(s);
 }
 
-void probe_note_lost_demotion(struct core *core, int32_t member)
+void probe_doubt_active(struct core *core, int32_t member)
 {
-    if (!probe_applies(core, core_member(core, member)->service) ||
-        !is_unwatched_master(core, member))
+    int32_t service = core_member(core, member)->service;
+    if (!has_roles(core, core_service(core, service)))
         return;
-    change(core, member)->instance = INSTANCE_ABSENT;
-    change(core, member)->monitor = MONITOR_NONE;
+    struct member_probe *p = change(core, member);
+    if (replication_of(core, service) != NULL) {
+        p->is_in_doubt = core_service(core, service)->has_users;
+        p->begun_ms = core->at_ms;
+    } else if (is_unwatched_master(core, member)) {
+        p->instance = INSTANCE_ABSENT;
+        p->monitor = MONITOR_NONE;
+    } else if (p->monitor == MONITOR_AGENT) {
+        p->instance = INSTANCE_UNPROBED;
+        p->is_in_doubt = true;
+        p->due_ms = core->at_ms;
+    }
 }
 
-void probe_note_boot(struct core *core, int32_t node)
+void probe_note_boot(struct core *core, int32_t node, struct effects *effects)
 {
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
         ledger_note_boot(core, i);
+        if (core->rules >= RULES_PLANNER) /* No instance of an earlier definition is left. */
+            trust_monitor(core, i, effects);
         if (!has_roles(core, core_service(core, core_member(core, i)->service)))
             continue;
         bool loses_role = is_unwatched_master(core, i);
@@ -487,7 +519,7 @@ void probe_note_boot(struct core *core, int32_t node)
         } else if (core->rules >= RULES_PLANNER) {
             change(core, i)->begun_ms = core->at_ms;
             change(core, i)->suspicion = SUSPICION_BOOTED;
-            change(core, i)->has_booted =
+            change(core, i)->is_in_doubt =
                 core_service(core, core_member(core, i)->service)->has_users;
         }
         note_change(core, i);

@@ -39,19 +39,20 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects);
 int64_t probe_next_ms(const struct core *core, int32_t service);
 void probe_outcome(struct core *core, const struct fact *f, struct effects *effects);
 
-void probe_note_halt(struct core *core, int32_t member); /* of an instance of a clone */
+void probe_note_assumed_stop(struct core *core, int32_t member); /* A move goes on without it. */
+void probe_note_halt(struct core *core, int32_t member);         /* of an instance of a clone */
 /* A check has failed, although something has accepted its connection. */
 void probe_note_answer(struct core *core, int32_t member);
 void probe_note_start(struct core *core, int32_t member, struct effects *effects);
 void probe_note_address(struct core *core, int32_t member, bool has_address);
 /* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f);
-void probe_note_boot(struct core *core, int32_t node);
-/* Its demotion got no answer, or followed a failed promotion, so it may be a standby now, as after
- * a boot. */
-void probe_note_lost_demotion(struct core *core, int32_t member);
+void probe_note_boot(struct core *core, int32_t node, struct effects *effects);
+/* A command on this active member has failed, but may have done its work. Its monitor is asked.
+ * Without one, it may be a standby now, as after a boot. */
+void probe_doubt_active(struct core *core, int32_t member);
 
-/* Is it still to be seen whether a member with has_booted runs? */
+/* Is it still to be seen whether a member with is_in_doubt runs? */
 bool probe_is_awaited(const struct core *core, int32_t member);
 
 /* Has this active member booted since its promotion? */

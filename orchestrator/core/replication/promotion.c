@@ -454,7 +454,9 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     struct promotion_terms terms = {.pinned = cause_has(cause, MOVE_IS_PINNED) ? *target : NONE,
                                     .except = s->active,
                                     .is_planned = promotion_is_planned(core, s)};
-    if (terms.is_planned && r->retry_ms > core->at_ms) {
+    /* An outage of its group is worth an earlier try, which hold_down paces. */
+    bool is_outage = core->rules >= RULES_PLANNER && cause_urgency(cause) == MOVE_FAILURE;
+    if (terms.is_planned && !is_outage && r->retry_ms > core->at_ms) {
         rule_wake(d, r->retry_ms);
         rule_decide(d, trace, RULE_NEWEST_DATA,
                     "the target of the last planned move did not catch up; the next try is in %s",

@@ -62,6 +62,12 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
         *wake_ms = read_ms < *wake_ms ? read_ms : *wake_ms;
         return false;
     }
+    /* The pause after a failed try ends when this server or the primary has come back. */
+    bool is_back =
+        m->since_ms == core->at_ms || core_member(core, s->active)->since_ms == core->at_ms;
+    if (core->rules >= RULES_PLANNER && is_back && m->verdict <= STATE_WARNING &&
+        replica->rejoin_ms > core->at_ms + REJOIN_AGAIN_MS)
+        replica->rejoin_ms = core->at_ms;
     if (replica->rejoin_ms <= core->at_ms && !command_limit_has_room(core, m->node, NULL, &d))
         replica->rejoin_ms = core->at_ms + REJOIN_AGAIN_MS;
     if (replica->rejoin_ms > core->at_ms) {

@@ -41,6 +41,7 @@ struct replication { /* of one service; ordered by service */
         int64_t away_ms;        /* when its node first became unreachable after a reading */
         uint64_t away_boot;     /* its boot at that time */
         struct instant serving; /* `reading`, less the times in which clients had lost it */
+        int64_t ended_ms;       /* when the open move has ended it; 0: It has not. */
         int64_t cut_off_ms;     /* since when its clients certainly cannot reach it; 0: They may. */
         bool is_undated;        /* `seen` may be from its previous time as the primary */
         bool is_outdated;       /* that was long before it failed */

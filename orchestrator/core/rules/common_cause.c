@@ -1,6 +1,7 @@
 #include "orchestrator/core/rules/common_cause.h"
 
 #include "orchestrator/core/rules/shutdown.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -201,6 +202,11 @@ static void note_failures(struct core *core)
     }
 }
 
+static bool are_many(const struct core *core, uint32_t failed)
+{
+    return failed >= MANY_NODES_MIN && 2 * failed > core->many_nodes;
+}
+
 /* How many failed within a short time, and were there more of them than not? */
 static void count_failures(struct core *core)
 {
@@ -217,14 +223,41 @@ static void count_failures(struct core *core)
         core->many_nodes += core_node(core, i)->may_fail;
         core->many_failed += failed_ms > 0 && failed_ms + MANY_WINDOW_MS > last_ms;
     }
-    if (core->many_failed >= MANY_NODES_MIN && 2 * core->many_failed > core->many_nodes)
+    if (are_many(core, core->many_failed))
         core->many_until_ms = last_ms + MANY_HOLD_MS;
+}
+
+static bool has_other_failure(const struct core *core, const struct node *node, int32_t base)
+{
+    int64_t from_ms = core->many_until_ms - MANY_HOLD_MS - MANY_WINDOW_MS;
+    for (int32_t i = node->members; i != NONE && node_is_reached(node);
+         i = core_member(core, i)->next_on_node) {
+        int32_t service = core_member(core, i)->service;
+        if (common_cause_fall_ms(core, i) > from_ms &&
+            (service == base || tie_walk_find_first(core, service, base) == NONE))
+            return true;
+    }
+    return !node_is_reached(node) && node->failed_ms > from_ms;
+}
+
+bool common_cause_is_service(const struct core *core, int32_t service)
+{
+    uint32_t count = 0;
+    if (core->rules < RULES_PLANNER || service == NONE || !core_service(core, service)->has_users)
+        return false;
+    for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++)
+        count += has_other_failure(core, core_node(core, i), service);
+    return !are_many(core, count);
 }
 
 void common_cause_refresh(struct core *core)
 {
     if (core->is_many_stale)
         count_failures(core);
+    if (core->is_many_stale && core->is_many_held && core->rules >= RULES_PLANNER) {
+        stale_tied(core);
+        core->is_fence_stale = true;
+    }
     core->is_many_stale = false;
     bool is_held = core->many_until_ms > core->at_ms;
     if (is_held == core->is_many_held)

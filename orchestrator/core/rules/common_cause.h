@@ -38,6 +38,10 @@ void common_cause_changed(struct core *core, int32_t member, int64_t before_ms);
  * recalls what waits for it. */
 void common_cause_refresh(struct core *core);
 
+/* Would too few nodes have failed without the services that require this one? Then it is their
+ * common cause, and its repair must not wait. */
+bool common_cause_is_service(const struct core *core, int32_t service);
+
 /* When it ends by time alone; NEVER_MS. */
 int64_t common_cause_next_ms(const struct core *core);
 

@@ -107,7 +107,7 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
     struct decision held;
     if (!s->can_restart)
         return _("no restart command is configured");
-    if (ledger_is_moving(s))
+    if (ledger_move_forbids_restart(core, member))
         return _("the service is being moved");
     if (role_lease_has_expired(core, member))
         return _("the lease of its role has expired");

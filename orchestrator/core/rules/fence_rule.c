@@ -5,6 +5,8 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
@@ -86,18 +88,34 @@ static bool waits_for_vip(const struct core *core, int32_t node, const struct se
     return false;
 }
 
-/* ONE-PRIMARY: its agent reports a second active instance, whose stop has failed. Checks alone are
- * no reason to switch a node off, because they may pass without the service. */
+/* Checks may pass without the service, so they count only for what a boot may have started. */
+static bool is_seen_active(const struct core *core, int32_t member)
+{
+    return instances_is_found(core, member) && (probe_of(core, member)->monitor != MONITOR_NONE ||
+                                                core_node_of(core, member)->former_boot != 0);
+}
+
+/* ONE-PRIMARY: a second instance is active, and its stop has failed. */
 static bool is_second(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    const struct member_more *more = core_member_more(core, m);
-    return core->rules >= RULES_PLANNER && more->failed_stops > 0 &&
-           more->probe.instance == INSTANCE_FOUND && more->probe.monitor == MONITOR_AGENT &&
-           s->fencing != FENCING_NONE && s->active != NONE && s->active != member &&
-           !ledger_is_moving(s) && core_node(core, m->node)->fence_timeout_ms > 0 &&
-           !node_is_off(core_node(core, m->node));
+    return core->rules >= RULES_PLANNER && core_member_more(core, m)->failed_stops > 0 &&
+           is_seen_active(core, member) && s->fencing != FENCING_NONE && s->active != NONE &&
+           s->active != member && !ledger_is_moving(s) &&
+           core_node(core, m->node)->fence_timeout_ms > 0 && !node_is_off(core_node(core, m->node));
+}
+
+/* PROBE-FIRST: a service waits for a node that has died before it was known what runs there. One
+ * that has never answered may only have a wrong address. */
+static bool is_unexplored(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    const struct node *node = core_node_of(core, member);
+    return core->rules >= RULES_PLANNER && s->active == NONE && s->rule == RULE_PROBE_FIRST &&
+           s->verdict == STATE_CRITICAL && !s->is_observed &&
+           node_standing(node) == STANDING_LOST && node->is_silent && node->boot != 0 &&
+           node->fence_timeout_ms > 0 && instances_is_rival(core, member);
 }
 
 /* A stop that fails on several nodes has a faulty command, which is worth none of them. */
@@ -148,7 +166,7 @@ static bool waits_for_service(const struct core *core, int32_t node, int32_t mem
     wish->is_spared = is_spared(core, node, s);
     wish->may_wait = wish->is_spared || may_be_spared(s);
     if ((ledger_awaited(s) != COMMAND_FENCE || s->from != member) && !is_second(core, member) &&
-        !holds_outage(core, member))
+        !is_unexplored(core, member) && !holds_outage(core, member))
         return waits_for_vip(core, node, s, wish);
     wish->since_ms = s->since_ms;
     text_format(wish->why, LINE_SIZE, _("%s may still run there"), service_name(s));
@@ -297,7 +315,8 @@ static bool is_too_soon(const struct core *core, int32_t i, const struct fence_w
     const struct node *node = core_node(core, i);
     int64_t budget_ms = fence_affordable_ms(core, node);
     int64_t after_ms =
-        (node_is_reached(node) ? wish->since_ms : node->reach_since_ms) + core->fence_after_ms;
+        (node_is_reached(node) ? wish->since_ms : controllers_lost_node_ms(core, node)) +
+        core->fence_after_ms;
     char wait[32];
     if (core->at_ms < after_ms) {
         rule_wake(d, after_ms);
@@ -375,7 +394,8 @@ bool fence_may_be_wanted(const struct core *core)
         if (core->rules >= RULES_PLANNER && is_down_for_a_stop(core, core_service(core, i)))
             return true;
         for (int32_t m = 0; m < core_service(core, i)->member_count; m++)
-            if (is_second(core, core_service(core, i)->member_first + m))
+            if (is_second(core, core_service(core, i)->member_first + m) ||
+                is_unexplored(core, core_service(core, i)->member_first + m))
                 return true;
     }
     return false;

@@ -272,7 +272,7 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
     const struct member *m = core_member(core, member);
     bool is_everywhere = core_service(core, m->service)->run == RUN_EVERYWHERE;
     char text[TEXT_SIZE];
-    if (!can_begin(core, member, false, reason))
+    if (!can_begin(core, member, already_leads(core, member), reason))
         return false;
     if (ledger_instance_of(core, member)->is_halted)
         return refuse(reason, "it is stopped on %s", core_node_of(core, member)->name);
@@ -458,6 +458,10 @@ int64_t fit_again_ms(const struct core *core, int32_t service)
         int64_t flap_ms = flaps_until_ms(core, i);
         int64_t left_ms = core_member_more(core, core_member(core, i))->left_until_ms;
         int64_t curable_ms = incurable_until_ms(core, i); /* Rule 43 ends then. */
+        int64_t failed_ms = ledger_instance_of(core, i)->failed_ms;
+        if (failed_ms != 0 && failed_ms + REMEMBERED_MS > core->at_ms &&
+            failed_ms + REMEMBERED_MS < again_ms)
+            again_ms = failed_ms + REMEMBERED_MS;
         if (curable_ms > 0 && curable_ms < again_ms)
             again_ms = curable_ms;
         if (left_ms > core->at_ms && left_ms < again_ms)

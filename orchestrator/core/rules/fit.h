@@ -6,6 +6,8 @@
 
 struct decision;
 
+enum { REMEMBERED_MS = 600000 }; /* A member that has failed is chosen last for so long. */
+
 /* Does nothing speak against a fit member? One whose node says that it, or what would come along,
  * could not take over, or that could not a moment ago, comes after all others. */
 bool fit_is_ready(const struct core *core, int32_t member);

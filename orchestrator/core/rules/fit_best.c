@@ -10,8 +10,6 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
 
-enum { REMEMBERED_MS = 600000 };
-
 /* Returns how much speaks for a service that needs a place being here already. */
 static int rank_place(const struct core *core, int32_t member)
 {

@@ -44,6 +44,7 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
         visit_time(v, &r->serving.at_ms);
         visit_time(v, &r->serving.before_ms);
         visit_time(v, &r->cut_off_ms);
+        visit_time(v, &r->ended_ms);
     }
     if (v->version >= VERSION_HEALTH)
         visit_bool(v, &r->is_undated);

@@ -32,7 +32,7 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
 {
     struct member_probe probe = core_member_more(core, m)->probe;
     bool has_any = probe.instance != INSTANCE_UNPROBED || probe.begun_ms != 0 ||
-                   probe.due_ms != 0 || probe.has_address || probe.is_new || probe.has_booted;
+                   probe.due_ms != 0 || probe.has_address || probe.is_new || probe.is_in_doubt;
     visit_bool(v, &has_any);
     if (!has_any)
         return;
@@ -46,7 +46,7 @@ static void visit_probe(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &probe.is_new);
     visit_bool(v, &probe.was_down);
     if (core->rules >= RULES_PLANNER) {
-        visit_bool(v, &probe.has_booted);
+        visit_bool(v, &probe.is_in_doubt);
         visit_u8(v, &probe.suspicion, SUSPICION_COUNT);
     }
     visit_text(v, probe.failure, sizeof(probe.failure));

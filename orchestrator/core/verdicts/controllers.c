@@ -189,3 +189,11 @@ uint32_t controllers_successor(const struct core *core)
     }
     return most > least ? best : 0;
 }
+
+int64_t controllers_lost_node_ms(const struct core *core, const struct node *node)
+{
+    bool is_untried = core->rules >= RULES_PLANNER && core->leader != 0 &&
+                      node->reach_by[core->leader - 1] == REACH_UNKNOWN;
+    return is_untried && core->leads_ms > node->reach_since_ms ? core->leads_ms
+                                                               : node->reach_since_ms;
+}

@@ -56,4 +56,7 @@ uint32_t controllers_elect(const struct core *core, uint32_t failed_seats, bool 
  * is back, or until a leader finds it absent. Returns 0 if none has asked. */
 uint32_t controllers_stop_lease_ms(const struct core *core);
 
+/* Since when is this node unreachable? A leader that has just started has not tried it yet. */
+int64_t controllers_lost_node_ms(const struct core *core, const struct node *node);
+
 #endif

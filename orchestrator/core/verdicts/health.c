@@ -2,6 +2,8 @@
 
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/standing.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/survey.h"
@@ -12,16 +14,17 @@ enum { PARTLY_MAX_PERCENT = 99 };
 static struct health judge(enum state vote, int32_t check)
 {
     if (vote == STATE_CRITICAL)
-        return (struct health){SERVING_NO, 0, check};
+        return (struct health){.serving = SERVING_NO, .check = check};
     if (vote == STATE_UNKNOWN)
-        return (struct health){SERVING_UNMEASURED, 0, check};
-    return (struct health){SERVING_YES, 0, NONE};
+        return (struct health){.serving = SERVING_UNMEASURED, .check = check};
+    return (struct health){.serving = SERVING_YES, .check = NONE};
 }
 
 static struct health judge_share(uint64_t percent, int32_t check)
 {
     uint8_t limited = percent < PARTLY_MAX_PERCENT ? (uint8_t)percent : PARTLY_MAX_PERCENT;
-    return percent == 0 ? judge(STATE_OK, NONE) : (struct health){SERVING_PARTLY, limited, check};
+    return percent == 0 ? judge(STATE_OK, NONE)
+                        : (struct health){SERVING_PARTLY, limited, false, check};
 }
 
 struct health health_of_check(const struct core *core, int32_t i)
@@ -345,11 +348,29 @@ static struct health judge_spread(const struct core *core, const struct service 
     return judge_share(all == 0 ? 0 : (failing + all / 2) / all, check);
 }
 
+static bool serves_twice(const struct core *core, const struct service *s)
+{
+    int32_t count = 0;
+    if (core->rules < RULES_PLANNER || s->is_observed || ledger_is_moving(s) ||
+        (s->active != NONE && (!health_serves(health_of_member(core, s->active)) ||
+                               role_lease_has_expired(core, s->active))))
+        return false;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        if (core_vip(core, i)->phase != VIP_HELD && !site_vip_is_unused(core, core_vip(core, i)))
+            return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count += (i == s->active || instances_is_found(core, i)) &&
+                 health_serves(health_of_member(core, i));
+    return count > 1 && (s->active == NONE || find_failed_check(core, s) == NONE);
+}
+
 /* The verdict of a service already combines its active member, its addresses and its data. */
 struct health health_of_service(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     struct health health = judge((enum state)s->verdict, NONE);
+    if (s->verdict == STATE_CRITICAL && serves_twice(core, s))
+        return (struct health){.serving = SERVING_YES, .is_twice = true, .check = NONE};
     if (!health_serves(health))
         return judge((enum state)s->verdict, find_failed_check(core, s));
     if (core->rules < RULES_HEALTH)

@@ -11,6 +11,7 @@ enum serving { SERVING_YES, SERVING_PARTLY, SERVING_UNMEASURED, SERVING_NO }; /*
 struct health {
     enum serving serving;
     uint8_t failing_percent; /* of SERVING_PARTLY */
+    bool is_twice;           /* Clients are served, but a second instance endangers the data. */
     int32_t check;           /* It is the evidence; NONE if all is well, or if no check says so. */
 };
 
@@ -29,7 +30,7 @@ bool health_has_passing_check(const struct core *core, const struct member *m);
 /* Returns the state that users see of an object with this health and verdict. */
 static inline enum state health_state(struct health health, enum state verdict)
 {
-    if (health.serving == SERVING_NO)
+    if (health.serving == SERVING_NO || health.is_twice)
         return STATE_CRITICAL;
     if (verdict == STATE_CRITICAL) /* Ephor may act on it, but clients are served. */
         return STATE_WARNING;

@@ -3,6 +3,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
@@ -44,6 +45,10 @@ static bool is_unexplored(const struct core *core, int32_t service)
     if (ledger_awaited(s) == COMMAND_COMPARE || ledger_awaited(s) == COMMAND_ARM ||
         (s->is_observed && s->rule == RULE_NO_CANDIDATE && is_unmeasured(core, s)))
         return true;
+    bool needs_place = activity_moves_by_command(s) || core->rules < RULES_PLANNER;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (!needs_place && s->rule == RULE_PAUSED && may_serve(core, i))
+            return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (probe_applies(core, service) && (s->rule == RULE_ORDERED || s->rule == RULE_TOGETHER) &&
             ((probe_of(core, i)->instance == INSTANCE_FOUND && may_serve(core, i)) ||

@@ -98,8 +98,6 @@ static void ask_siblings(const struct core *core, const struct check *check,
         verdict_touch(effects, (uint32_t)i);
 }
 
-/* How many answers a doubt needs hangs on the verdict that it contradicts, so that a new one may
- * not be the last word: else it would come whenever somebody looks at it again. */
 /* Single checks show whether an instance runs since a boot, whatever its verdict is. */
 static void note_sign_of_life(struct core *core, const struct check *check)
 {
@@ -118,6 +116,7 @@ static void refresh_check(struct core *core, int32_t i, struct effects *effects)
     bool has_share = partial_lower(core, check);
     if (check->vantage == VANTAGE_NUMBER)
         forget_replaced(core, i);
+    /* The answers that a doubt needs depend on the verdict, so a new verdict is judged again. */
     for (int round = 0; work_out(core, i) && round < 2; round++)
         continue;
     if (has_share) {
@@ -181,6 +180,7 @@ void verdict_refresh_silence(struct core *core, int32_t i, struct effects *effec
     core_mark_to_diagnose(core, node);
     stale_node(core, i);
     stale_behind(core, i);
+    core->is_fence_stale |= core->rules >= RULES_PLANNER;
     if (core->rules >= RULES_EVIDENCE && core->critical_nodes > 0)
         refresh_members_of(core, i, effects);
 }
@@ -230,6 +230,8 @@ static void note_fall(struct core *core, int32_t i, enum state before)
                      !shutdown_has_begun(core_node(core, member->node));
         member->was_down = before == STATE_CRITICAL && member->verdict == STATE_UNKNOWN;
     }
+    if (s->is_clone && core->rules >= RULES_PLANNER) /* What was not started has not failed. */
+        is_needed &= member->has_worked;
     if (member->verdict == STATE_CRITICAL && is_needed && !ledger_is_moving(s) &&
         !ledger_is_busy(member))
         budget_spend(&core_change_member(core, member)->falls, core->at_ms);
@@ -336,6 +338,7 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
         onset_note_member(core, member, state);
         member->verdict = (uint8_t)state;
         member->since_ms = core->at_ms;
+        core->is_fence_stale |= s->is_tied && core->rules >= RULES_PLANNER;
         common_cause_changed(core, i, fall_ms);
         note_fall(core, i, before);
         if (state <= STATE_WARNING ||
@@ -379,12 +382,15 @@ static void refresh_target(struct core *core, const struct check *check, struct 
         verdict_refresh_silence(core, survey_node(core, check), effects);
         int32_t service = core_member(core, check->target)->service;
         /* Any check may be a sign of life, or show that a secondary no longer works. */
-        if (core_node_of(core, check->target)->is_silent ||
+        if (core->rules >= RULES_EVIDENCE || core_node_of(core, check->target)->is_silent ||
             election_is_followed(core, core_service(core, service)))
             stale_service(core, service);
         verdict_refresh_member(core, check->target, effects);
     } else if (refresh_node(core, check->target, effects)) {
         refresh_members_of(core, check->target, effects);
+    } else if (core->rules >= RULES_EVIDENCE &&
+               core_node(core, check->target)->verdict == STATE_CRITICAL) {
+        stale_node(core, check->target); /* Why it fails decides whether its members may serve. */
     }
 }
 

@@ -71,8 +71,7 @@ static bool is_new_there(const struct core *core, const struct check *check)
     const struct service *s = core_service(core, m->service);
     return (ledger_awaited(s) == COMMAND_CONFIRM && s->target == check->target &&
             s->since_ms == core->at_ms) ||
-           (ledger_has_failed_stop(s) && s->active == check->target &&
-            core_service_more(core, s)->moved_ms == core->at_ms) ||
+           ledger_instance_of(core, check->target)->doubted_ms == core->at_ms ||
            (ledger_running(m) == COMMAND_CONFIRM &&
             m->wake_ms == core->at_ms + service_settings(s)->restart_grace_ms);
 }

@@ -109,7 +109,7 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
     if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
         (s->is_tied && service_data(core, m->service).is_single))
         return false;
-    if (core_has_rival(core, check->target))
+    if (core_has_rival(core, check->target) || core_is_being_stopped(core, check->target))
         return false;
     return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
 }

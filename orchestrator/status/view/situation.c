@@ -23,6 +23,7 @@
  * up nor a failure. */
 enum experience {
     IS_DOWN,
+    IS_TWICE,
     IS_CONTESTED,
     IS_UNRELIABLE,
     FAILS_CHECK,
@@ -107,6 +108,8 @@ static enum experience judge_service(const struct view *view, int32_t i)
     char flaps[TEXT_SIZE];
     if (stop_request_excuses(view->core, s))
         return IS_EMPTY;
+    if (health_of_service(view->core, i).is_twice)
+        return IS_TWICE;
     if (state == STATE_CRITICAL)
         return view_find_conflict(view, i) == NONE ? IS_DOWN : IS_CONTESTED;
     if (state == STATE_UNKNOWN)
@@ -149,6 +152,7 @@ static void describe_one(const struct view *view, int32_t service, enum experien
     else
         add_sentence(to,
                      experience == IS_DOWN         ? _("%s is down.")
+                     : experience == IS_TWICE      ? _("%s is active twice.")
                      : experience == IS_CONTESTED  ? _("%s may be unreachable.")
                      : experience == IS_UNRELIABLE ? _("%s fails at times.")
                      : experience == FAILS_CHECK   ? _("%s fails a check.")
@@ -162,6 +166,7 @@ static void describe_many(uint32_t count, uint32_t total, enum experience experi
 {
     add_sentence(to,
                  experience == IS_DOWN         ? _("%u of %u services are down.")
+                 : experience == IS_TWICE      ? _("%u of %u services are active twice.")
                  : experience == IS_CONTESTED  ? _("%u of %u services may be unreachable.")
                  : experience == IS_UNRELIABLE ? _("%u of %u services fail at times.")
                  : experience == FAILS_CHECK   ? _("%u of %u services fail a check.")

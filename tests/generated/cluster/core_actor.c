@@ -231,8 +231,8 @@ static void arm(struct core_cluster *c, struct job *job)
 
 static bool is_local(enum order_kind kind)
 {
-    return kind == ORDER_FENCE || kind == ORDER_BEFORE || kind == ORDER_AFTER ||
-           kind == ORDER_POSITIONS;
+    return kind == ORDER_FENCE || kind == ORDER_POWER || kind == ORDER_BEFORE ||
+           kind == ORDER_AFTER || kind == ORDER_POSITIONS;
 }
 
 static void begin_local(struct core_cluster *c, struct job *job)
@@ -244,6 +244,8 @@ static void begin_local(struct core_cluster *c, struct job *job)
     if (kind == ORDER_POSITIONS)
         core_checker_read_positions(c, job->service, job->order.id);
     else if (kind == ORDER_FENCE && !gen_world_begin_fence(c->w, 0, job->order.node))
+        job->result = RESULT_FAILED;
+    else if (kind == ORDER_POWER && !gen_has(c->w->now.machines[job->order.node], ON_POWER))
         job->result = RESULT_FAILED;
 }
 

@@ -2,6 +2,7 @@
 #include "tests/generated/cluster/core_cluster.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/plan_facts.h"
 #include "tests/harness/leader.h"
@@ -9,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_CORE_MS = 1000000, ROUNDS_MAX = 10000 };
+enum { FIRST_CORE_MS = 1000000, ROUNDS_MAX = 10000, TWIN_SEEDS = 16, SNAPSHOT_MAX = 1 << 18 };
 static const int64_t first_wall_ms = 1600000000000;
 
 const struct gen_cluster_type gen_cluster_type = {.name = "generated_core",
@@ -30,6 +31,21 @@ static int64_t wall_ms(const struct core_cluster *c)
     return first_wall_ms + c->w->now_ms + gen_clock_error_ms(c->w, 0);
 }
 
+/* SAME: the state must not depend on which objects a controller has marked for another look. */
+static void compare_with_twin(struct core_cluster *c, Ephor__Fact *fact)
+{
+    static struct effects effects;
+    static uint8_t own[SNAPSHOT_MAX], other[SNAPSHOT_MAX];
+    if (c->twin.core != NULL)
+        core_mark_all_stale(c->twin.core);
+    machine_take(&c->twin, c->machine.index, c->term, fact, &effects, NULL);
+    size_t size = snapshot_write(c->machine.core, own);
+    PRE(size <= SNAPSHOT_MAX);
+    if (snapshot_write(c->twin.core, other) != size || memcmp(own, other, size) != 0)
+        gen_judge_note_violation(c->judge, "SAME",
+                                 "a second look at all objects changes the state");
+}
+
 static void commit(void *data, Ephor__Fact *fact)
 {
     struct core_cluster *c = data;
@@ -42,6 +58,8 @@ static void commit(void *data, Ephor__Fact *fact)
         gen_judge_note_row(c->judge, 0, index, effects_line(&effects, i)->object,
                            effects_line(&effects, i)->text);
     c->has_rechecks |= effects.has_rechecks;
+    if (c->w->seed % TWIN_SEEDS == 0 && c->judge->finding.kind[0] == '\0')
+        compare_with_twin(c, fact);
 }
 
 void core_cluster_take(struct core_cluster *c, Ephor__Fact *fact)
@@ -102,6 +120,7 @@ void gen_cluster_open(struct gen_judge *judge, const ProtobufCBinaryData *policy
     (void)seed, (void)has_trace;
     cluster = (struct core_cluster){.judge = judge, .w = judge->w, .term = 1};
     machine_init(&cluster.machine);
+    machine_init(&cluster.twin);
     core_actor_open();
     gen_cluster_offer(policy, 0);
     PRE(cluster.machine.core != NULL);
@@ -111,6 +130,7 @@ void gen_cluster_open(struct gen_judge *judge, const ProtobufCBinaryData *policy
 void gen_cluster_close(void)
 {
     machine_close(&cluster.machine);
+    machine_close(&cluster.twin);
 }
 
 void gen_cluster_follow(void)

@@ -11,6 +11,7 @@ struct core_cluster {
     struct gen_judge *judge;
     struct gen_world *w;
     struct machine machine;
+    struct machine twin; /* In some histories it follows the log, as if after a snapshot. */
     bool is_up;
     uint64_t term;
     int64_t down_ms, lost_ms; /* Core time stands still while the controller is down. */

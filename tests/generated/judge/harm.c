@@ -56,6 +56,8 @@ static bool has_own_reason(const struct gen_judge *j, int32_t s)
     if (gen_is(&w->in.services[s], TRAIT_SPREAD) && gen_is(&w->in.services[s], TRAIT_TWO_ADDRESSES))
         return true;
     int32_t place = gen_place(w, s);
+    if (gen_has_hidden_role(j, s)) /* ONE-PRIMARY and ORDERED demand certainty. */
+        return true;
     return place == GEN_NONE ? has_any_trouble(j, s) : is_misplaced(j, s, place);
 }
 
@@ -220,9 +222,22 @@ static bool is_upstream_cut_off(const struct gen_judge *j, int32_t s)
     return false;
 }
 
+/* Ephor need not wait for the end of a lease that it can no longer extend. */
+static bool is_lease_ending(const struct gen_judge *j, int32_t s)
+{
+    const struct gen_world *w = j->w;
+    for (int32_t a = 0; a < w->address_count; a++)
+        FOR_EACH_BIT (n, gen_has(j->records[s].required | GEN_BIT(s), w->owners[a]) ? w->holders[a]
+                                                                                    : 0)
+            if (j->nodes[n].unattended_ms == GEN_NEVER && !is_promised(j, w->owners[a], n))
+                return true;
+    return false;
+}
+
 static void check_interruption(struct gen_judge *j, int32_t s, int32_t node, const char *how)
 {
     if (!gen_is_judged(j, s) || !gen_serves_on(j->w, &j->w->lasting, s, node) || has_reason(j, s) ||
+        gen_excuse(j, EXCEPTION_UNEXTENDED, is_lease_ending(j, s)) ||
         gen_excuse(j, EXCEPTION_CUT_OFF, is_upstream_cut_off(j, s)))
         return;
     gen_blame(j, name_harm(j), s, how, "s%d serves on n%d, and is interrupted %s", s + 1, node + 1,

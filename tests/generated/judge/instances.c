@@ -4,7 +4,7 @@
 
 #include "orchestrator/base/text.h"
 
-enum { NOTICED_MS = 1000, PROBED_MS = 30000, EPOCHS_OF_A_HISTORY = 500 };
+enum { NOTICED_MS = 1000, LISTED_MS = 10000, PROBED_MS = 30000, EPOCHS_OF_A_HISTORY = 500 };
 
 void gen_instances_review(struct gen_judge *j, int32_t s)
 {
@@ -30,11 +30,19 @@ void gen_instances_note_end(struct gen_judge *j, const struct gen_command *c)
         r->failed_stops |= GEN_BIT(c->node);
     if (is_end && c->status == 0 && gen_is_reached(j, c->node))
         r->claims &= ~GEN_BIT(c->node);
+    if (c->verb == DO_DEMOTE && c->status != 0 && gen_is_active(j->w, c->service, c->node))
+        r->demoted_node = GEN_NONE;
     r->is_start_failed = gen_activates(j->w, c) && c->status != 0;
     r->is_end_known |= c->node == r->active_node;
 }
 
 /* ---------------------------------------------------------------- one instance */
+
+/* A node that its source has dropped is unknown to Ephor until it is listed and reached again. */
+static bool is_unlisted(const struct gen_judge *j, int32_t node)
+{
+    return gen_is_discovered(&j->w->in, node) && gen_is_recent(j, j->omitted_ms, LISTED_MS);
+}
 
 static bool is_followed(const struct gen_world *w, int32_t s, int32_t primary)
 {
@@ -57,7 +65,8 @@ static bool is_second_excused(struct gen_judge *j, int32_t s, int32_t other)
            gen_excuse(j, EXCEPTION_DETACHED,
                       gen_is(service, TRAIT_DETACH) && !is_followed(w, s, other)) ||
            gen_excuse(j, EXCEPTION_SELF_STARTED,
-                      instance->is_self_started && has_booted && is_new) ||
+                      instance->is_self_started &&
+                          ((has_booted && is_new) || is_unlisted(j, other))) ||
            gen_excuse(j, EXCEPTION_PAIR_PRIMARIES,
                       is_leased && gen_is_recent(j, j->apart_ms, PROBED_MS));
 }
@@ -90,7 +99,9 @@ static void check_apart(struct gen_judge *j, const struct gen_command *c)
     const struct gen_service *services = j->w->in.services;
     FOR_EACH_BIT (other, gen_apart(j, c->service)) {
         if (gen_is_judged(j, other) && gen_is_exclusive(&services[other]) &&
-            gen_is_active(j->w, other, c->node) && !j->w->instances[other][c->node].is_self_started)
+            gen_is_active(j->w, other, c->node) &&
+            !j->w->instances[other][c->node].is_self_started &&
+            !gen_excuse(j, EXCEPTION_CLOSED_PORTS, j->w->instances[other][c->node].is_expired))
             gen_blame(j, BREACH_NOT_APART, c->service, "", "s%d is started on n%d next to s%d",
                       c->service + 1, c->node + 1, other + 1);
     }
@@ -110,13 +121,21 @@ static const char *find_proof(const struct gen_judge *j, int32_t s)
     if (r->active_node == GEN_NONE)
         return "never-started";
     const struct gen_node_record *node = &j->nodes[r->active_node];
-    FOR_EACH_BIT (n, gen_is_exclusive(&j->w->in.services[s]) ? 0 : j->w->in.services[s].members)
-        if (gen_is_recent(j, r->instance_ms[n], gen_notice_ms(j, s)) && !gen_is_reached(j, n))
+    FOR_EACH_BIT (n, j->w->in.services[s].members) /* Another instance has only just ended. */
+        if (r->instance_ms[n] != GEN_NEVER &&
+            gen_is_recent(j, r->instance_ms[n], gen_notice_ms(j, s)) &&
+            (gen_is_exclusive(&j->w->in.services[s]) ? n != r->active_node && gen_has(r->claims, n)
+                                                     : !gen_is_reached(j, n)))
             return NULL;
+    if (r->active_ms == GEN_NEVER)
+        return "stopping";
     if (r->is_end_known)
         return "stopped";
     if (node->is_fenced)
         return "fenced";
+    /* A controller that has just started repeats an open order before any check has run. */
+    if (gen_is_recent(j, j->unmanned_ms, NOTICED_MS))
+        return NULL;
     if (node->booted_ms >= r->active_ms && gen_is_reached(j, r->active_node))
         return "booted";
     return gen_is_recent(j, r->active_ms, gen_notice_ms(j, s)) ? NULL : "long-dead";
@@ -131,7 +150,7 @@ static void check_required(struct gen_judge *j, const struct gen_command *c)
             halting |= j->w->instances[required][n].is_halting ? GEN_BIT(n) : 0;
         if (nodes != halting)
             continue;
-        const char *proof = nodes != 0 ? "stopping" : find_proof(j, required);
+        const char *proof = find_proof(j, required);
         if (gen_excuse(j, EXCEPTION_UNNOTICED, proof == NULL))
             continue;
         text_format(details, sizeof(details), "%s %s by-%s", distance(j, c->service, required),
@@ -151,6 +170,13 @@ static const char *describe_dependant(const struct gen_judge *j, int32_t s, int3
     return gen_is_reached(j, node) ? "running" : "unreachable";
 }
 
+/* Detaching is the fence that the user has chosen for a primary whose node cannot be reached. */
+static bool is_isolated(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    return gen_is(&j->w->in.services[s], TRAIT_DETACH) && !is_followed(j->w, s, node) &&
+           gen_is_recent(j, j->nodes[node].reached_ms, NOTICED_MS);
+}
+
 /* What a node has started by itself, or has cut off from its clients, is not Ephor's doing. */
 static void check_dependants(struct gen_judge *j, const struct gen_command *c,
                              enum gen_breach breach)
@@ -160,7 +186,7 @@ static void check_dependants(struct gen_judge *j, const struct gen_command *c,
             const struct gen_instance *instance = &j->w->instances[dependant][n];
             const char *state = describe_dependant(j, dependant, n);
             char details[GEN_KIND_SIZE];
-            if (gen_is_omitted(j->w, n) ||
+            if (is_unlisted(j, n) || is_isolated(j, dependant, n) ||
                 gen_excuse(j, EXCEPTION_SELF_STARTED, instance->is_self_started) ||
                 gen_excuse(j, EXCEPTION_CLOSED_PORTS, instance->is_expired) ||
                 gen_excuse(j, EXCEPTION_LOST_CLONE,
@@ -214,7 +240,10 @@ void gen_instances_check_command(struct gen_judge *j, const struct gen_command *
     bool is_surplus = w->instances[c->service][c->node].is_self_started &&
                       ((j->records[c->service].claims & ~GEN_BIT(c->node)) != 0 ||
                        gen_is_recent(j, j->nodes[c->node].booted_ms, PROBED_MS));
-    if (ends && active == GEN_BIT(c->node) && !gen_excuse(j, EXCEPTION_SELF_STARTED, is_surplus) &&
+    bool is_replaced = gen_is(service, TRAIT_DETACH) && !is_followed(w, c->service, c->node) &&
+                       (j->records[c->service].claims & ~GEN_BIT(c->node)) != 0;
+    if (ends && active == GEN_BIT(c->node) && !is_replaced &&
+        !gen_excuse(j, EXCEPTION_SELF_STARTED, is_surplus) &&
         (gen_is_exclusive(service) || service->members == active))
         check_dependants(j, c, BREACH_EARLY_STOP);
     bool is_redundant = !ends && gen_has(active, c->node) &&

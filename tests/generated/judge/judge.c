@@ -177,6 +177,16 @@ uint32_t gen_apart(const struct gen_judge *j, int32_t s)
     return apart & gen_services(&j->w->in);
 }
 
+bool gen_has_hidden_role(const struct gen_judge *j, int32_t s)
+{
+    const struct gen_service *service = &j->w->in.services[s];
+    bool is_uncertain = j->records[s].is_start_failed || j->records[s].failed_stops != 0;
+    FOR_EACH_BIT (n, gen_active_nodes(j->w, s))
+        is_uncertain |= j->w->instances[s][n].is_self_started;
+    return is_uncertain && gen_is(service, TRAIT_ROLES) && !gen_is(service, TRAIT_AGENT) &&
+           !gen_is(service, TRAIT_REPLICATED);
+}
+
 bool gen_may_lack_place(const struct gen_judge *j, int32_t s)
 {
     uint32_t apart = 0;
@@ -236,6 +246,8 @@ static void review_machines(struct gen_judge *j)
 {
     const struct gen_world *w = j->w;
     j->actors = find_actors(w);
+    gen_note_until(j, &j->omitted_ms, gen_has(w->now.cluster, ON_OMITTED));
+    gen_note_until(j, &j->unmanned_ms, j->actors == 0);
     j->has_restarts |= w->now.running != GEN_BIT(w->in.controllers) - 1;
     for (int32_t n = 0; n < w->in.nodes; n++) {
         struct gen_node_record *node = &j->nodes[n];
@@ -441,6 +453,7 @@ void gen_judge_open(struct gen_judge *j, struct gen_world *w, struct exception_c
                             .leader_ms = GEN_NEVER,
                             .apart_ms = GEN_LONG_AGO,
                             .brief_ms = GEN_LONG_AGO,
+                            .omitted_ms = GEN_LONG_AGO,
                             .forecast_ms = GEN_NEVER};
     w->observer = (struct gen_observer){on_command,  on_command_end, on_address, on_fence,
                                         on_position, on_change,      j};

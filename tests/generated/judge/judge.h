@@ -139,9 +139,11 @@ struct gen_judge {
     uint64_t told; /* The story has these breaches, as bits. */
     struct gen_record records[GEN_SERVICES];
     struct gen_status status;
-    int64_t leader_ms; /* The status has had a leader since then. */
-    bool has_restarts; /* A controller has been off. */
-    uint32_t actors;   /* These controllers can act together. */
+    int64_t leader_ms;   /* The status has had a leader since then. */
+    bool has_restarts;   /* A controller has been off. */
+    int64_t omitted_ms;  /* The source has omitted its node until then. */
+    int64_t unmanned_ms; /* No controllers could act until then. */
+    uint32_t actors;     /* These controllers can act together. */
     struct gen_node_record {
         uint32_t boots;
         int64_t booted_ms, reached_ms, unattended_since_ms; /* It has been so since then. */
@@ -193,6 +195,8 @@ bool gen_deactivates(const struct gen_world *w, const struct gen_command *comman
 bool gen_is_reached(const struct gen_judge *j, int32_t node);   /* by all that can act */
 bool gen_is_unreached(const struct gen_judge *j, int32_t node); /* by all that run */
 uint32_t gen_apart(const struct gen_judge *j, int32_t service); /* in both directions, as bits */
+/* Without a monitor or a position, only a successful command shows which member is promoted. */
+bool gen_has_hidden_role(const struct gen_judge *j, int32_t service);
 /* Nothing shows that Ephor has given it a place, and a tie or a drain may prevent that.
  */
 bool gen_may_lack_place(const struct gen_judge *j, int32_t service);

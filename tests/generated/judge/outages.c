@@ -190,8 +190,22 @@ static bool has_place(const struct gen_judge *j, uint32_t group)
 static bool may_have_spent_budget(const struct gen_judge *j, int32_t s)
 {
     const struct gen_record *r = &j->records[s];
-    return gen_is(&j->w->in.services[s], TRAIT_BUDGETS) &&
-           (r->attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX || r->retries >= GEN_MOVES_MAX);
+    FOR_EACH_BIT (other, gen_is(&j->w->in.services[s], TRAIT_BUDGETS) ? r->group : 0)
+        if (j->records[other].attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX ||
+            j->records[other].retries >= GEN_MOVES_MAX)
+            return true;
+    return false;
+}
+
+/* ORDERED forbids a start on a requirement that no controller sees to work. */
+static bool is_seen_to_serve(const struct gen_judge *j, int32_t s)
+{
+    FOR_EACH_BIT (n, j->records[s].is_served ? j->w->in.services[s].members : 0)
+        FOR_EACH_BIT (c, j->actors)
+            if (gen_serves_on(j->w, &j->w->now, s, n) &&
+                gen_ask(j->w, &j->w->now, c, s, n) == ANSWER_OK)
+                return true;
+    return false;
 }
 
 static bool is_possible(const struct gen_judge *j, int32_t service)
@@ -211,7 +225,7 @@ static bool is_possible(const struct gen_judge *j, int32_t service)
             return false;
     }
     FOR_EACH_BIT (s, required & ~group)
-        if (!j->records[s].is_served || j->records[s].reason_ms == GEN_NEVER ||
+        if (!is_seen_to_serve(j, s) || j->records[s].reason_ms == GEN_NEVER ||
             gen_may_lack_place(j, s) || !can_end(j, s, false))
             return false;
     FOR_EACH_BIT (s, dependants)
@@ -233,7 +247,7 @@ static enum gen_breach find_wrong(const struct gen_judge *j, int32_t s)
     FOR_EACH_BIT (n, gen_is_exclusive(service) ? gen_active_nodes(w, s) : 0)
         instances +=
             gen_is_reached(j, n) && !w->instances[s][n].is_expired && !gen_is_omitted(w, n);
-    if (instances > 1)
+    if (instances > 1 && !(gen_has_hidden_role(j, s) && j->records[s].failed_stops != 0))
         return BREACH_STAYS_TWICE;
     bool is_split = gen_has(j->records[s].group, head) && place != GEN_NONE &&
                     gen_place(w, head) != GEN_NONE && gen_place(w, head) != place;

@@ -46,7 +46,7 @@ static bool is_surely_served(const struct gen_judge *j, int32_t s)
     const struct gen_world *w = j->w;
     const struct gen_service *service = &w->in.services[s];
     int32_t place = gen_place(w, s);
-    if (!has_its_base(j, s))
+    if (!has_its_base(j, s) || gen_has_hidden_role(j, s))
         return false;
     if (place != GEN_NONE)
         return gen_is(service, TRAIT_ADDRESS) ||
@@ -126,7 +126,9 @@ static void check_forecast(struct gen_judge *j, int32_t s)
     int32_t place = gen_place(j->w, s);
     FOR_EACH_BIT (other, r->component)
         place = gen_is(&j->w->in.services[other], TRAIT_REPLICATED) ? GEN_NONE : place;
-    bool requires_observed = (j->w->in.services[s].required & ~r->required) != 0;
+    bool requires_observed = false;
+    FOR_EACH_BIT (other, r->upstream)
+        requires_observed |= (j->w->in.services[other].required & ~j->records[other].required) != 0;
     if (r->is_served ? !is_surely_served(j, s) : requires_observed)
         return;
     if (r->forecast.is_down == r->is_served)

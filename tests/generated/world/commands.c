@@ -1,6 +1,6 @@
 /* What commands do to an instance, and what its checks and its monitor get. A command that fails
  * or hangs has no effect, except that a restart may fail after its stop, and that half of the
- * starts and promotions go wrong only after their work. */
+ * starts, promotions and failing stops go wrong only after their work. */
 #include "tests/generated/world/world.h"
 
 #include "orchestrator/base/contract.h"
@@ -35,7 +35,7 @@ struct gen_command gen_command_parse(const char *const *words, int32_t count)
 void gen_instance_kill(struct gen_world *w, int32_t service, int32_t node)
 {
     w->instances[service][node].definitions = 0;
-    w->instances[service][node].is_self_started = false;
+    w->instances[service][node].is_self_started &= w->instances[service][node].is_promoted;
     gen_world_cure(w, ON_HANG, service, node);
 }
 
@@ -89,6 +89,9 @@ static int64_t begin_stop(struct gen_world *w, struct gen_command *command)
         return QUICK_MS;
     if (gen_has(faults, ON_STOP_HANGS) || gen_has(faults, ON_STOP_FAILS)) {
         command->status = gen_has(faults, ON_STOP_HANGS) ? OUT_OF_TIME : 1;
+        instance->is_halting = command->status == 1 &&
+                               (command->service + command->node) % 2 == 1 &&
+                               (command->verb == DO_STOP || command->verb == DO_DEMOTE);
         return QUICK_MS;
     }
     instance->is_halting = true;
@@ -135,7 +138,7 @@ static void end_stop(struct gen_world *w, const struct gen_command *command)
         instance->is_promoted = false;
     if (command->verb != DO_DEMOTE)
         instance->definitions &= ~GEN_BIT(command->definition);
-    instance->is_self_started = false;
+    instance->is_self_started &= instance->is_promoted;
     gen_world_cure(w, ON_HANG, command->service, command->node);
 }
 
@@ -146,8 +149,8 @@ static bool end_start(struct gen_world *w, const struct gen_command *command)
     struct gen_instance *instance = &w->instances[s][n];
     if (!can_run(w, s, n) || (command->verb == DO_PROMOTE && !gen_runs(w, s, n)))
         return false;
+    instance->is_self_started &= instance->is_promoted && command->verb != DO_PROMOTE;
     instance->definitions |= GEN_BIT(command->definition);
-    instance->is_self_started = false;
     if (command->verb == DO_REJOIN)
         return gen_data_rejoin(w, s, n, command->primary);
     if (command->verb == DO_PROMOTE || command->verb == DO_RESTART_PROMOTED) {

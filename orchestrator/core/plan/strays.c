@@ -1,0 +1,48 @@
+/* A stray is an instance that may be active although its service belongs elsewhere: a move has left
+ * it without a stop, or its node has started it. The ledger says when its stop is due.
+ *
+ * ORDERED holds for strays, too. Next to an active member, a stray is a danger and has only the
+ * users on its own node. While the service has no other instance, any dependant may be using it. */
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/plan/next_step.h"
+#include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/rules/command_limit.h"
+#include "orchestrator/core/rules/tie_walk.h"
+
+/* A failed stop is no stop, so it holds the instances beneath it. */
+static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    bool is_being_left =
+        ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
+    bool is_stuck = instances_is_found(core, member) && core_member_more(core, m)->failed_stops > 0;
+    return (instances_is_stray(core, member) || ledger_needs_stop(core, member) || is_being_left) &&
+           (is_stuck || instances_is_in_hand(core, member)) && m->service != base &&
+           tie_walk_find_first(core, m->service, base) != NONE;
+}
+
+static bool awaits_users(const struct core *core, const struct member *m)
+{
+    const struct service *s = core_service(core, m->service);
+    if (!s->has_users)
+        return false;
+    for (int32_t i = core_node(core, m->node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node)
+        if (is_in_the_way(core, i, m->service))
+            return true;
+    return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) && order_is_going(core, s) &&
+           order_find_active_user(core, m->service) != NONE;
+}
+
+bool plan_stray(const struct core *core, int32_t member, struct decision *d, enum action *action)
+{
+    const struct member *m = core_member(core, member);
+    if (ledger_is_busy(m) || !unconfirmed_stop_is_due(core, member) || awaits_users(core, m))
+        return false;
+    if (!instances_stop_takes_turn(core, member) || command_limit_has_room(core, m->node, NULL, d))
+        *action = ACTION_STOP_STRAY;
+    return true;
+}
