@@ -151,6 +151,7 @@ static void change_verdict(struct core *core, int32_t service, enum state state)
     bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
     onset_note_service(core, s, state);
     s->verdict = (uint8_t)state;
+    core->is_fence_stale |= core->rules >= RULES_PLANNER && (s->active == NONE || s->has_users);
     core->is_to_diagnose = true;
     if (has_recovered)
         shared_cause_note_recovery(core, s->state_since_ms);
@@ -229,6 +230,7 @@ bool settle_take_step(struct core *core, const struct plan_step *step, struct ef
     if (!ledger_accept(core, step, effects))
         return false;
     stale_service(core, step->service);
+    core->is_fence_stale = true;
     settle_stale(core, step->service,
                  !step_is_note(step) || core_service(core, step->service)->is_tied, effects);
     return true;

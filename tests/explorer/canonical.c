@@ -8,6 +8,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/state/snapshot.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -185,6 +186,8 @@ static void member_form(struct core *core, struct member *m, const struct servic
         budget_form(&more->falls, now_ms, service_settings(s)->flaps_window_ms);
         more->stale_until_ms =
             more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
+        more->instance.failed_ms = past(more->instance.failed_ms, now_ms, REMEMBERED_MS, 0);
+        more->instance.doubted_ms = past(more->instance.doubted_ms, now_ms, RETURN_MS, 0);
         more->was_cut_off &= more->stale_until_ms != 0;
         more->was_restarted &= more->stale_until_ms != 0;
         if (more->unconfirmed_stop_ms != 0)

@@ -142,14 +142,6 @@ static void redirect(struct core *core, struct service *s, const struct decision
 }
 
 /* A move that has stopped nothing costs no budget, which a failover may need. */
-static void refund_move(struct core *core, struct service *s)
-{
-    enum rule cause = (enum rule)s->cause;
-    if (s->from != NONE && s->target != NONE &&
-        (is_flapping_cause(cause) || cause == RULE_FAILBACK))
-        budget_refund(&core_change_service(core, s)->moves);
-}
-
 static void abandon(struct core *core, struct service *s, const struct decision *d,
                     struct effects *effects)
 {
@@ -163,8 +155,8 @@ static void abandon(struct core *core, struct service *s, const struct decision 
                 service_name(s), "%s (rule %d, %s): %s", has_stopped ? "not started" : "not moved",
                 d->rule, rule_name(d->rule), d->text);
     journal_identify(effects, d->rule, "", "");
-    if (!has_stopped)
-        refund_move(core, s);
+    if (!has_stopped && s->from != NONE && (is_flapping_cause(cause) || cause == RULE_FAILBACK))
+        budget_refund(&core_change_service(core, s)->moves);
     if (has_stopped)
         drop_goal(core, s);
     else
@@ -255,15 +247,23 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
     note_stopped(core, s);
 }
 
+/* It may have arrived, which matters if the service stays there after all. */
+static void note_unanswered_stop(struct core *core, const struct service *s)
+{
+    if (s->phase == PHASE_STOPPING && s->order != 0)
+        probe_doubt_active(core, s->from);
+}
+
 static void isolate(struct core *core, struct service *s, const char *why, struct effects *effects)
 {
+    note_unanswered_stop(core, s);
     move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
     isolation_begin(core, number_of(core, s), why, effects);
 }
 
 static void fence(struct core *core, struct service *s, const char *why, struct effects *effects)
 {
-    core->is_fence_stale = true;
+    note_unanswered_stop(core, s);
     move_set_phase(core, s, PHASE_FENCING, NEVER_MS);
     journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
                 "may still run on %s (%s), which has to be switched off first",
@@ -272,13 +272,13 @@ static void fence(struct core *core, struct service *s, const char *why, struct 
 
 static void keep(struct core *core, struct service *s, const char *why, struct effects *effects)
 {
+    note_unanswered_stop(core, s);
     s->is_stop_failed = true;
     s->order = core->index;
     unconfirmed_stop_count_failure(core, core_member(core, s->from));
     core->moves++;
     move_date(core, s); /* The next try has to wait. */
     ledger_doubt_instance(core, s->from, effects);
-    refund_move(core, s);
     return_to_origin(core, s);
     journal_add(effects, SEVERITY_ERROR, EVENT_HOLD, service_name(s),
                 "not moved (rule %d): the stop on %s is not confirmed (%s)", RULE_STOP_FAILED,
@@ -580,6 +580,7 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
         note_stopped(core, s);
     } else if (s->phase == PHASE_STOPPING && has_returned(core, s) &&
                f->outcome.result == RESULT_UNKNOWN) {
+        note_unanswered_stop(core, s);
         move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
         if (f->outcome.result == RESULT_UNKNOWN || f->outcome.result == RESULT_FAILED)

@@ -74,7 +74,8 @@ static bool is_due(const struct core *core, int32_t member, int64_t *wake_ms)
     const struct service *s = core_service(core, m->service);
     struct decision d = {.wake_ms = NEVER_MS};
     int64_t due_ms = core_member_more(core, m)->unconfirmed_stop_ms;
-    bool is_asked = s->phase != PHASE_STEADY && s->cause == RULE_OPERATOR;
+    bool is_asked =
+        ledger_is_moving(s) && (s->cause == RULE_OPERATOR || core->rules >= RULES_PLANNER);
     bool is_spared = core->rules < RULES_SAFE_MAINTENANCE && node_of(core, m)->in_maintenance;
     if (!ledger_needs_stop(core, member) || !can_be_asked(core, m) || is_spared ||
         decide_is_held(core, m->node, m->service, NULL, &d) ||

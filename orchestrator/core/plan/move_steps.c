@@ -207,8 +207,10 @@ static bool leave_lost_node(struct move *m)
 /* A member whose role is in doubt may be promoted, so it has to stop for what it requires. */
 static bool stop_for_base(struct move *m)
 {
-    if (!probe_is_repromoting(m->s) || order_find_going(m->core, m->service).service == NONE)
+    if (!probe_is_repromoting(m->s))
         return false;
+    if (order_find_going(m->core, m->service).service == NONE)
+        return order_find_missing(m->core, m->service, NONE, m->d).is_coming;
     rule_decide(m->d, NULL, RULE_ORDERED, "what it requires is being stopped");
     m->d->target = m->goal.member;
     m->action = ACTION_REDIRECT;

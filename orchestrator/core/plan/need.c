@@ -9,7 +9,6 @@ static int32_t node_of_goal(const struct core *core, int32_t service)
     const struct service *s = core_service(core, service);
     int32_t member = ledger_progress(s) < GOAL_BETWEEN ? s->active : ledger_goal(s).member;
     member = member == NONE ? s->from : member;
-    member = member == NONE && s->is_spread && s->member_count > 0 ? s->member_first : member;
     return member == NONE ? NONE : core_member(core, member)->node;
 }
 

@@ -62,6 +62,7 @@ static int32_t next_instance(const struct core *core, int32_t user, int32_t base
         if (need_of(core, user, base, core_member(core, i)->node) == member &&
             is_running(core, i) &&
             (member != NEEDS_WHOLE || ledger_instance_of(core, i)->halt_again_ms <= core->at_ms ||
+             ledger_instance_of(core, i)->restarted_ms > ledger_instance_of(core, i)->doubted_ms ||
              !has_ended(core, core_service(core, base))))
             return i;
     return NONE;
@@ -149,11 +150,6 @@ static bool is_gone(const struct service *s)
     return !s->is_spread && !ledger_is_moving(s) && s->active == NONE && s->from != NONE;
 }
 
-bool order_is_going(const struct core *core, const struct service *s)
-{
-    return is_leaving(core, s) || is_gone(s);
-}
-
 struct going order_find_going(const struct core *core, int32_t service)
 {
     int32_t active = core_service(core, service)->active;
@@ -174,7 +170,7 @@ struct going order_find_going_on(const struct core *core, int32_t service, int32
             continue;
         int32_t restarted = local != NONE ? local : order_find_restarted(core, s);
         if (local != NONE ? !is_interrupted(core, local)
-                          : restarted == NONE && !order_is_going(core, s))
+                          : restarted == NONE && !is_leaving(core, s) && !is_gone(s))
             continue;
         bool is_nowhere = local == NONE && is_gone(s);
         uint64_t index = restarted == NONE ? ledger_move_command(s).id

@@ -35,9 +35,6 @@ struct going {
 /* Is its goal only to place it where it runs already, which its dependants do not notice? */
 bool order_takes_over(const struct core *core, const struct service *s);
 
-/* Do its dependants have to stop, because it is being moved or is active nowhere? */
-bool order_is_going(const struct core *core, const struct service *s);
-
 struct going order_find_going(const struct core *core, int32_t service);
 struct going order_find_going_on(const struct core *core, int32_t service, int32_t node);
 

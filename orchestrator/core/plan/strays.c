@@ -33,8 +33,8 @@ static bool awaits_users(const struct core *core, const struct member *m)
          i = core_member(core, i)->next_on_node)
         if (is_in_the_way(core, i, m->service))
             return true;
-    return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) && order_is_going(core, s) &&
-           order_find_active_user(core, m->service) != NONE;
+    return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) &&
+           !order_takes_over(core, s) && order_find_active_user(core, m->service) != NONE;
 }
 
 bool plan_stray(const struct core *core, int32_t member, struct decision *d, enum action *action)

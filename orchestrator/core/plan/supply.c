@@ -183,6 +183,16 @@ static enum supply judge_local(const struct core *core, int32_t member, struct d
                                                        : judge_member(core, member, d);
 }
 
+static enum supply judge_any(const struct core *core, const struct service *s, struct decision *d)
+{
+    enum supply best = SUPPLY_LACKING;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        enum supply own = judge_local(core, i, d);
+        best = own < best ? own : best;
+    }
+    return best;
+}
+
 /* Within a group, a required service is of no use on another node. */
 static struct missing find_missing(const struct core *core, int32_t service, int32_t node,
                                    bool needs_group, struct decision *d)
@@ -193,9 +203,11 @@ static struct missing find_missing(const struct core *core, int32_t service, int
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
         int32_t local =
             core_service(core, i)->is_stopped ? NEEDS_WHOLE : need_of(core, service, i, node);
-        if (local == NEEDS_ANY)
+        if (local == NEEDS_ANY && node == NONE)
             continue;
-        enum supply supply = local != NONE ? judge_local(core, local, d) : judge_supply(core, i, d);
+        enum supply supply = local == NEEDS_ANY ? judge_any(core, core_service(core, i), d)
+                             : local != NONE    ? judge_local(core, local, d)
+                                                : judge_supply(core, i, d);
         if (supply == SUPPLY_THERE && needs_group && local == NONE &&
             !core_service(core, service)->is_clone &&
             dependency_head(core, i) == dependency_head(core, service) &&

@@ -323,6 +323,8 @@ static bool is_better(const struct judge *j, int32_t member, uint64_t loss,
         return loss < best->loss;
     if (fit_is_ready(core, member) != fit_is_ready(core, best->member))
         return fit_is_ready(core, member);
+    if (fit_recent_failure_ms(core, member) != fit_recent_failure_ms(core, best->member))
+        return fit_recent_failure_ms(core, member) < fit_recent_failure_ms(core, best->member);
     if (backlog_of(j, member) != backlog_of(j, best->member))
         return backlog_of(j, member) < backlog_of(j, best->member);
     return core_member(core, member)->priority > core_member(core, best->member)->priority;

@@ -58,6 +58,9 @@ int64_t fit_waiting_end_ms(const struct core *core, const struct service *s);
  * affect. */
 void fit_note_peers(struct core *core, const struct service *service);
 
+/* Returns when it or a follower has failed on its node within REMEMBERED_MS, or 0. */
+int64_t fit_recent_failure_ms(const struct core *core, int32_t member);
+
 /* Returns until when rule 38 or 42 avoids this member, or 0. */
 int64_t fit_left_until_ms(const struct core *core, int32_t member);
 

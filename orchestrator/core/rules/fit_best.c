@@ -34,7 +34,7 @@ int64_t fit_left_until_ms(const struct core *core, int32_t member)
 
 /* The checks of a stopped instance cannot show that it still fails. Without this memory, a group
  * would go back and forth between two broken nodes, and never try a third. */
-static int64_t find_recent_failure_ms(const struct core *core, int32_t member)
+int64_t fit_recent_failure_ms(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     int64_t latest_ms = 0;
@@ -62,8 +62,8 @@ static bool is_better(const struct core *core, int32_t a, int32_t b, uint8_t sit
         return better_member_penalty(core, a) < better_member_penalty(core, b);
     if (fit_left_until_ms(core, a) != fit_left_until_ms(core, b))
         return fit_left_until_ms(core, a) < fit_left_until_ms(core, b);
-    if (find_recent_failure_ms(core, a) != find_recent_failure_ms(core, b))
-        return find_recent_failure_ms(core, a) < find_recent_failure_ms(core, b);
+    if (fit_recent_failure_ms(core, a) != fit_recent_failure_ms(core, b))
+        return fit_recent_failure_ms(core, a) < fit_recent_failure_ms(core, b);
     if (scores_compare(core, a, b) != 0)
         return scores_compare(core, a, b) > 0;
     return x->priority > y->priority;
@@ -104,6 +104,10 @@ int32_t fit_best_allowed(const struct core *core, int32_t service, enum rule cau
 {
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active), near = NONE;
+    /* A site in which it keeps failing is left when the wait is over. */
+    if (best != NONE && fit_recent_failure_ms(core, best) != 0 && cause == RULE_MOVE &&
+        site_may_be_left(core, s, cause))
+        return fit_best_near(core, service, s->active, NO_SITE);
     if (best == NONE || core->rules < RULES_NEAR || cause_has(cause, MOVE_IGNORES_NEAR) ||
         !site_is_other(core, best) || site_may_be_left(core, s, cause))
         return best;

@@ -215,7 +215,7 @@ static bool is_usable(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
     return node->verdict != STATE_CRITICAL && !node->is_silent &&
-           ledger_instance_of(core, member)->failed_ms == 0 &&
+           (s->run != RUN_ACTIVE || ledger_instance_of(core, member)->failed_ms == 0) &&
            (s->run != RUN_EVERYWHERE || s->can_promote ||
             tally_checks(core, m->checks).state != STATE_CRITICAL);
 }

@@ -128,7 +128,8 @@ static enum state judge_spread(const struct core *core, int32_t service)
 static bool has_lost_role(const struct core *core, const struct service *s)
 {
     bool was_ended = core_member_more(core, core_member(core, s->active))->unconfirmed_stop_ms != 0;
-    if (ledger_is_moving(s) && ledger_progress(s) != GOAL_SET)
+    if (ledger_is_moving(s) && ledger_progress(s) != GOAL_SET &&
+        !(probe_is_repromoting(s) && ledger_progress(s) == GOAL_BETWEEN))
         return false;
     return probe_has_lost_role(core, s->active) || role_lease_has_expired(core, s->active) ||
            (ledger_is_moving(s) && was_ended);

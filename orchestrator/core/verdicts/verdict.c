@@ -318,7 +318,7 @@ void verdict_note_run(struct core *core, int32_t i, bool has_failed)
 {
     struct member *member = core_member(core, i);
     int64_t failed_ms = has_failed ? core->at_ms : 0;
-    if (core->rules >= RULES_EVIDENCE && core_service(core, member->service)->run == RUN_ACTIVE &&
+    if (core->rules >= RULES_EVIDENCE && service_has_start(core_service(core, member->service)) &&
         member->checks != NONE && ledger_instance_of(core, i)->failed_ms != failed_ms)
         core_change_member(core, member)->instance.failed_ms = failed_ms;
 }

@@ -108,6 +108,7 @@ struct gen_record { /* of one service */
     /* outages.c */
     uint32_t claims, unprobed, armed; /* bits of nodes */
     int32_t attempts, retries;        /* The second omits the first start. */
+    int32_t vain_moves;               /* The journal says that their stops were not confirmed. */
     bool was_served;
     bool is_data_in_doubt;
     bool was_unseen; /* The node of its latest instance has been out of reach for long. */
