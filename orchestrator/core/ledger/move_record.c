@@ -250,8 +250,10 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
 /* It may have arrived, which matters if the service stays there after all. */
 static void note_unanswered_stop(struct core *core, const struct service *s)
 {
-    if (s->phase == PHASE_STOPPING && s->order != 0)
-        probe_doubt_active(core, s->from);
+    if (s->phase != PHASE_STOPPING || s->order == 0)
+        return;
+    core_change_member(core, core_member(core, s->from))->instance.doubted_ms = core->at_ms;
+    probe_doubt_active(core, s->from);
 }
 
 static void isolate(struct core *core, struct service *s, const char *why, struct effects *effects)

@@ -203,7 +203,7 @@ static const struct {
     [ACTION_ABANDON] = {AT(SET) | AT(BETWEEN), NULL},
     [ACTION_GIVE_UP] = {AT(BETWEEN) | AT(STARTING) | AT(STARTED) | AT(SERVING), has_target},
     [ACTION_CLEAR] = {AT(SET) | AT(LEAVING) | AT(BETWEEN), NULL},
-    [ACTION_STOP] = {AT(SET), has_origin},
+    [ACTION_STOP] = {AT(SET) | AT(LEAVING), has_origin},
     [ACTION_ISOLATE] = {AT(SET) | AT(LEAVING), has_origin},
     [ACTION_FENCE] = {AT(SET) | AT(LEAVING), has_origin},
     [ACTION_SKIP_STOP] = {AT(SET) | AT(LEAVING), has_no_instance},

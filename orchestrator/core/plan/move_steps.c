@@ -241,8 +241,11 @@ static bool enforce_stop(struct move *m)
                     m->command.id == 0 ? "the stop has failed" : "no answer in time");
     if (node_is_being_fenced(node))
         return true;
+    /* While an unanswered stop may still be at work, it is too late to change the goal. */
+    bool may_work = ledger_instance_of(m->core, m->goal.origin)->doubted_ms == m->goal.since_ms &&
+                    m->core->at_ms < m->goal.since_ms + service_settings(m->s)->stop_timeout_ms;
     if (node_is_reached(node) && node->reach_since_ms >= m->goal.since_ms)
-        return take(m, ACTION_CLEAR, "");
+        return take(m, may_work ? ACTION_STOP : ACTION_CLEAR, "");
     if (m->command.kind == COMMAND_FENCE && choose_force(m) == ACTION_KEEP)
         return take(m, ACTION_KEEP, "its node can no longer be switched off, or need not be");
     if (m->command.kind != COMMAND_FENCE || !node_is_reached(node))
