@@ -77,6 +77,7 @@ CORE_SOURCES = \
 	orchestrator/core/plan/supply.c \
 	orchestrator/core/recovery/active_members.c \
 	orchestrator/core/recovery/fence.c orchestrator/core/recovery/fence.h \
+	orchestrator/core/recovery/findings.c orchestrator/core/recovery/findings.h \
 	orchestrator/core/recovery/instances.c orchestrator/core/recovery/instances.h \
 	orchestrator/core/recovery/isolation.c orchestrator/core/recovery/isolation.h \
 	orchestrator/core/recovery/move_compare.c orchestrator/core/recovery/move_compare.h \

@@ -1,7 +1,8 @@
-/* What boots and new policies mean for the instances. */
+/* What boots, failed stops and new policies mean for the instances. */
 #include "orchestrator/core/ledger/ledger.h"
 
-#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/findings.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -25,7 +26,7 @@ static bool keeps_definition(const struct core *core, int32_t member)
         return true; /* Its node may have started it out of sight. */
     return s->run == RUN_ACTIVE &&
            (s->active == member || more->unconfirmed_stop_ms != 0 ||
-            more->probe.instance == INSTANCE_FOUND || instances_is_unlocated(core, member)) &&
+            more->probe.instance == INSTANCE_FOUND || findings_are_pending(core, member)) &&
            ledger_instance(core, member).state != LEDGER_INACTIVE;
 }
 
@@ -72,6 +73,15 @@ void ledger_note_boot(struct core *core, int32_t member)
         core_change_member(core, m)->failed_stops = 0;
     }
     stale_service(core, m->service);
+}
+
+bool ledger_move_forbids_restart(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    return ledger_is_moving(s) &&
+           (core->rules < RULES_PLANNER || !s->can_promote ||
+            replication_of(core, service) != NULL || ledger_involves(s, member));
 }
 
 void ledger_doubt_instance(struct core *core, int32_t member, struct effects *effects)

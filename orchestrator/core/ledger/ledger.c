@@ -1,7 +1,6 @@
 #include "orchestrator/core/ledger/ledger.h"
 
 #include "orchestrator/base/contract.h"
-#include "orchestrator/core/replication/replication.h"
 
 static const struct {
     enum goal_progress progress;
@@ -51,15 +50,6 @@ bool ledger_involves(const struct service *s, int32_t member)
 {
     bool is_unfinished = ledger_is_moving(s) || s->is_stop_failed;
     return s->active == member || (is_unfinished && (s->from == member || s->target == member));
-}
-
-bool ledger_move_forbids_restart(const struct core *core, int32_t member)
-{
-    int32_t service = core_member(core, member)->service;
-    const struct service *s = core_service(core, service);
-    return ledger_is_moving(s) &&
-           (core->rules < RULES_PLANNER || !s->can_promote ||
-            replication_of(core, service) != NULL || ledger_involves(s, member));
 }
 
 bool ledger_is_given_up(const struct core *core, const struct service *s)

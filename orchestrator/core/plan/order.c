@@ -134,7 +134,7 @@ bool order_takes_over(const struct core *core, const struct service *s)
     if (goal.origin != NONE || goal.member == NONE || !service_has_start(s))
         return goal.origin == NONE && goal.member != NONE;
     return ledger_instance_of(core, goal.member)->booted_ms == 0 &&
-           (instances_is_found(core, goal.member) || may_have_role(core, goal.member));
+           (findings_show_active(core, goal.member) || may_have_role(core, goal.member));
 }
 
 /* A hook may still refuse the move, and a goal whose node was given up is about to be abandoned. */

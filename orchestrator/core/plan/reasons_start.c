@@ -83,7 +83,7 @@ static int32_t find_unlocated_rival(const struct core *core, int32_t head)
             for (int32_t i = core_node_of(core, m)->members; i != NONE;
                  i = core_member(core, i)->next_on_node)
                 if (dependency_is_apart(core, own, core_member(core, i)->service) &&
-                    instances_is_unlocated(core, i))
+                    findings_are_pending(core, i))
                     return core_member(core, i)->service;
     }
     return NONE;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/plan/next_step.h"
 #include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/recovery/findings.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/tie_walk.h"
@@ -18,7 +19,8 @@ static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
     const struct service *s = core_service(core, m->service);
     bool is_being_left =
         ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
-    bool is_stuck = instances_is_found(core, member) && core_member_more(core, m)->failed_stops > 0;
+    bool is_stuck =
+        findings_show_active(core, member) && core_member_more(core, m)->failed_stops > 0;
     return (instances_is_stray(core, member) || ledger_needs_stop(core, member) || is_being_left) &&
            (is_stuck || instances_is_in_hand(core, member)) && m->service != base &&
            tie_walk_find_first(core, m->service, base) != NONE;

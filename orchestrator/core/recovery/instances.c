@@ -27,54 +27,16 @@ static const struct service *service_of(const struct core *core, int32_t member)
     return core_service(core, core_member(core, member)->service);
 }
 
-/* The comparison of positions deals with the other primaries that no stop is due for. */
-static bool is_stray_primary(const struct core *core, int32_t member)
-{
-    const struct member *m = core_member(core, member);
-    const struct replication *r = replication_of(core, m->service);
-    return r != NULL && core->rules >= RULES_PLANNER && ledger_needs_stop(core, member) &&
-           node_is_reached(core_node(core, m->node)) &&
-           replication_replica(core, r, member)->position.role == POSITION_PRIMARY;
-}
-
-static enum instance_state instance_of(const struct core *core, int32_t member)
-{
-    if (member == NONE || !probe_applies(core, core_member(core, member)->service) ||
-        node_is_off(core_node_of(core, member)))
-        return INSTANCE_ABSENT;
-    return (enum instance_state)probe_of(core, member)->instance;
-}
-
 static bool may_be_active(const struct core *core, int32_t member)
 {
-    return instance_of(core, member) == INSTANCE_FOUND ||
-           instance_of(core, member) == INSTANCE_POSSIBLE;
-}
-
-static bool is_being_probed(const struct core *core, int32_t member)
-{
-    return instance_of(core, member) == INSTANCE_UNPROBED &&
-           probe_of(core, member)->failure[0] == '\0' &&
-           !node_is_unreachable(core_node_of(core, member)) &&
-           !core_node_of(core, member)->is_seen_only;
-}
-
-bool instances_is_unlocated(const struct core *core, int32_t member)
-{
-    const struct replication *r = replication_of(core, core_member(core, member)->service);
-    return service_of(core, member)->active == NONE &&
-           (r != NULL ? !r->is_reported : is_being_probed(core, member));
-}
-
-bool instances_is_found(const struct core *core, int32_t member)
-{
-    return instance_of(core, member) == INSTANCE_FOUND || is_stray_primary(core, member);
+    return findings_of(core, member) == INSTANCE_FOUND ||
+           findings_of(core, member) == INSTANCE_POSSIBLE;
 }
 
 bool instances_may_exist(const struct core *core, const struct service *s)
 {
     FOR_EACH_MEMBER (s, i)
-        if (instance_of(core, i) == INSTANCE_FOUND || instance_of(core, i) == INSTANCE_UNPROBED)
+        if (findings_of(core, i) == INSTANCE_FOUND || findings_of(core, i) == INSTANCE_UNPROBED)
             return true;
     return false;
 }
@@ -107,13 +69,13 @@ int instances_rank(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     int32_t head = dependency_head(core, m->service);
-    int rank = instance_of(core, member) == INSTANCE_FOUND ? RANK_FOUND : 0;
+    int rank = findings_of(core, member) == INSTANCE_FOUND ? RANK_FOUND : 0;
     rank |= has_address(core, member) ? RANK_ADDRESS : 0;
     rank |= head != m->service && dependency_is_on(core, head, m->node) ? RANK_HEAD : 0;
     for (int32_t i = NONE; (i = dependency_next_follower(core, m->service, i)) != NONE;) {
         int32_t own = dependency_member_on(core, i, m->node);
         rank |= has_address(core, own) ? RANK_ADDRESS : 0;
-        rank |= instance_of(core, own) == INSTANCE_FOUND ? RANK_FOLLOWER : 0;
+        rank |= findings_of(core, own) == INSTANCE_FOUND ? RANK_FOLLOWER : 0;
     }
     return rank;
 }
@@ -128,7 +90,7 @@ static struct ranking rank_members(const struct core *core, const struct service
 {
     struct ranking r = {NONE, NONE, false};
     FOR_EACH_MEMBER (s, i) {
-        if (activity_moves_by_command(s) ? instance_of(core, i) != INSTANCE_FOUND
+        if (activity_moves_by_command(s) ? findings_of(core, i) != INSTANCE_FOUND
                                          : !has_address(core, i))
             continue;
         r.is_new |= probe_of(core, i)->is_new;
@@ -180,7 +142,7 @@ static bool awaits_probe(const struct core *core, int32_t service, struct rule_t
                          struct decision *d)
 {
     FOR_EACH_MEMBER (core_service(core, service), i) {
-        if (!is_being_probed(core, i))
+        if (!findings_await_probe(core, i))
             continue;
         rule_decide(d, trace, RULE_WAITING, "finding out what runs on %s",
                     core_node_of(core, i)->name);
@@ -243,7 +205,7 @@ void instances_note_placement(struct core *core, int32_t service, struct effects
 bool instances_is_heir(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    if (instance_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE ||
+    if (findings_of(core, member) != INSTANCE_FOUND || s->run != RUN_ACTIVE ||
         (s->is_tied && core->rules < RULES_PLANNER) || ledger_has_failed_stop(s) ||
         ledger_is_moving(s) || s->active == NONE || s->active == member)
         return false;
@@ -292,8 +254,8 @@ static const char *find_obstacle(const struct core *core, int32_t member)
     struct decision unused;
     if (node_is_unreachable(node) || node->is_seen_only)
         return _("unreachable over SSH");
-    if (instance_of(core, member) == INSTANCE_UNPROBED)
-        return is_being_probed(core, member) ? NULL : probe_of(core, member)->failure;
+    if (findings_of(core, member) == INSTANCE_UNPROBED)
+        return findings_await_probe(core, member) ? NULL : probe_of(core, member)->failure;
     if (core_member_more(core, m)->failed_stops > 0)
         return service_of(core, member)->run == RUN_ACTIVE ? _("its stop has failed")
                                                            : _("its demotion has failed");
@@ -304,7 +266,7 @@ static const char *find_obstacle(const struct core *core, int32_t member)
 
 bool instances_is_stray(const struct core *core, int32_t member)
 {
-    return is_being_probed(core, member) || is_surplus(core, member);
+    return findings_await_probe(core, member) || is_surplus(core, member);
 }
 
 bool instances_is_in_hand(const struct core *core, int32_t member)
@@ -324,7 +286,7 @@ void instances_prepare_stop(struct core *core, int32_t member)
     if (core_member_more(core, m)->unconfirmed_stop_ms == 0 && is_surplus(core, member) &&
         !keeps_returning(core, member)) {
         core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms;
-        if (instance_of(core, member) == INSTANCE_FOUND)
+        if (findings_of(core, member) == INSTANCE_FOUND)
             budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);
     }
 }
@@ -335,8 +297,8 @@ static enum rival judge_rival(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
     if (member == s->active || !service_has_stop(s) ||
-        (instance_of(core, member) != INSTANCE_UNPROBED && !may_be_active(core, member) &&
-         !is_stray_primary(core, member)))
+        (findings_of(core, member) != INSTANCE_UNPROBED && !may_be_active(core, member) &&
+         !findings_show_stray_primary(core, member)))
         return RIVAL_NONE;
     return find_obstacle(core, member) == NULL ? RIVAL_PASSING : RIVAL_LASTING;
 }
@@ -357,7 +319,7 @@ static void describe_rival(const struct core *core, int32_t member, char text[LI
                     _("it may be active on %s, which is unreachable over SSH; if that is off, run "
                       "'ephorctl fence %s --done'"),
                     node->name, node->name);
-    else if (instances_is_found(core, member))
+    else if (findings_show_active(core, member))
         text_format(text, LINE_SIZE, _("it is active on %s, too (%s): stop it there"), node->name,
                     obstacle);
     else if (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL)
@@ -449,7 +411,7 @@ enum state instances_problem(const struct core *core, int32_t service, char text
         return STATE_CRITICAL;
     }
     FOR_EACH_MEMBER (s, i) {
-        bool is_found = instances_is_found(core, i) && node_is_reached(core_node_of(core, i));
+        bool is_found = findings_show_active(core, i) && node_is_reached(core_node_of(core, i));
         if (state == STATE_CRITICAL || judge_rival(core, i) != RIVAL_LASTING || s->is_observed ||
             (!is_found && s->fencing == FENCING_NONE))
             continue;

@@ -4,14 +4,8 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
-/* Is this member seen to be active, although Ephor has not made it so? */
-bool instances_is_found(const struct core *core, int32_t member);
-
 /* May a service without an active member be running? */
 bool instances_may_exist(const struct core *core, const struct service *s);
-
-/* Is it about to be known whether this member of a service without a place is active? */
-bool instances_is_unlocated(const struct core *core, int32_t member);
 
 /* Settles the decision if the service has to wait for probes or a person, or is to be adopted. */
 bool instances_decide(const struct core *core, int32_t service, struct rule_trace *trace,

@@ -26,16 +26,6 @@ static struct member_probe *change(struct core *core, int32_t member)
     return &core_change_member(core, core_member(core, member))->probe;
 }
 
-static bool has_roles(const struct core *core, const struct service *s)
-{
-    return core->rules >= RULES_PROBE && !s->is_spread && activity_moves_by_command(s);
-}
-
-bool probe_applies(const struct core *core, int32_t service)
-{
-    return has_roles(core, core_service(core, service)) && replication_of(core, service) == NULL;
-}
-
 /* The verdict of the member would hide a check that is on probation. */
 enum signs probe_read_checks(const struct core *core, int32_t member)
 {
@@ -336,8 +326,8 @@ bool probe_review(struct core *core, int32_t service, struct effects *effects)
     const struct service *s = core_service(core, service);
     const struct replication *r = replication_of(core, service);
     bool is_changed = false;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && has_roles(core, s);
-         i++) {
+    for (int32_t i = s->member_first;
+         i < s->member_first + s->member_count && findings_matter(core, s); i++) {
         uint8_t before = probe_of(core, i)->instance;
         bool was_in_doubt = probe_of(core, i)->is_in_doubt;
         if (r != NULL)
@@ -486,7 +476,7 @@ bool probe_has_lost_role(const struct core *core, int32_t member)
 void probe_doubt_active(struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
-    if (!has_roles(core, core_service(core, service)))
+    if (!findings_matter(core, core_service(core, service)))
         return;
     struct member_probe *p = change(core, member);
     if (replication_of(core, service) != NULL) {
@@ -509,7 +499,7 @@ void probe_note_boot(struct core *core, int32_t node, struct effects *effects)
         ledger_note_boot(core, i);
         if (core->rules >= RULES_PLANNER) /* No instance of an earlier definition is left. */
             trust_monitor(core, i, effects);
-        if (!has_roles(core, core_service(core, core_member(core, i)->service)))
+        if (!findings_matter(core, core_service(core, core_member(core, i)->service)))
             continue;
         bool loses_role = is_unwatched_master(core, i);
         forget_member(core, i);
@@ -551,7 +541,7 @@ void probe_assume_managed(struct core *core)
 {
     for (int32_t i = 0; i < core_member_count(core); i++) {
         const struct service *s = core_service(core, core_member(core, i)->service);
-        if (has_roles(core, s) && !s->is_observed &&
+        if (findings_matter(core, s) && !s->is_observed &&
             (s->active != NONE || s->from != NONE || ledger_is_moving(s)))
             change(core, i)->instance = INSTANCE_MANAGED;
     }

@@ -7,7 +7,7 @@
 #ifndef CORE_RECOVERY_PROBE_H
 #define CORE_RECOVERY_PROBE_H
 
-#include "orchestrator/core/core.h"
+#include "orchestrator/core/recovery/findings.h"
 
 enum { RULES_PROBE = 17 };
 
@@ -26,9 +26,6 @@ static inline bool probe_is_positive(const struct core *core, int32_t member)
     uint8_t instance = probe_of(core, member)->instance;
     return instance == INSTANCE_FOUND || instance == INSTANCE_POSSIBLE;
 }
-
-/* Are its members probed? Those of a replicated service report their roles with their positions. */
-bool probe_applies(const struct core *core, int32_t service);
 
 enum signs { SIGNS_NONE, SIGNS_AWAITED, SIGNS_FAIL, SIGNS_PASS };
 /* Returns what those checks of a member say that could show whether it runs. */

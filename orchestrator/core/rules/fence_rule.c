@@ -91,8 +91,8 @@ static bool waits_for_vip(const struct core *core, int32_t node, const struct se
 /* Checks may pass without the service, so they count only for what a boot may have started. */
 static bool is_seen_active(const struct core *core, int32_t member)
 {
-    return instances_is_found(core, member) && (probe_of(core, member)->monitor != MONITOR_NONE ||
-                                                core_node_of(core, member)->former_boot != 0);
+    return findings_show_active(core, member) && (probe_of(core, member)->monitor != MONITOR_NONE ||
+                                                  core_node_of(core, member)->former_boot != 0);
 }
 
 /* ONE-PRIMARY: a second instance is active, and its stop has failed. */

@@ -105,8 +105,8 @@ int32_t fit_best_allowed(const struct core *core, int32_t service, enum rule cau
     const struct service *s = core_service(core, service);
     int32_t best = fit_best(core, service, s->active), near = NONE;
     /* A site in which it keeps failing is left when the wait is over. */
-    if (best != NONE && fit_recent_failure_ms(core, best) != 0 && cause == RULE_MOVE &&
-        site_may_be_left(core, s, cause))
+    if (best != NONE && fit_recent_failure_ms(core, best) != 0 &&
+        cause_urgency(cause) == MOVE_FAILURE && site_may_be_left(core, s, cause))
         return fit_best_near(core, service, s->active, NO_SITE);
     if (best == NONE || core->rules < RULES_NEAR || cause_has(cause, MOVE_IGNORES_NEAR) ||
         !site_is_other(core, best) || site_may_be_left(core, s, cause))

@@ -2,7 +2,7 @@
 
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/standing.h"
-#include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/recovery/findings.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/sites.h"
@@ -359,7 +359,7 @@ static bool serves_twice(const struct core *core, const struct service *s)
         if (core_vip(core, i)->phase != VIP_HELD && !site_vip_is_unused(core, core_vip(core, i)))
             return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        count += (i == s->active || instances_is_found(core, i)) &&
+        count += (i == s->active || findings_show_active(core, i)) &&
                  health_serves(health_of_member(core, i));
     return count > 1 && (s->active == NONE || find_failed_check(core, s) == NONE);
 }

@@ -42,8 +42,8 @@ void policy_proposals_roll_back(struct quorum *quorum, const Ephor__PolicyRollba
 /* Somebody leads, or another policy is in force: propose what waits. */
 void policy_proposals_propose(struct quorum *quorum);
 
-/* Call this after each entry. The leader completes the active policy by itself: it marks the budgets
- * that its file sets, and drops retired nodes (machine/retired_nodes.h). */
+/* Call this after each entry. The leader completes the active policy by itself: it marks the
+ * budgets that its file sets, and drops retired nodes (machine/retired_nodes.h). */
 void policy_proposals_work(struct quorum *quorum);
 
 /* The leader did not propose what was forwarded. */
