@@ -11,6 +11,7 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/tie_walk.h"
+#include "orchestrator/core/rules/dependencies.h"
 
 /* A failed stop is no stop, so it holds the instances beneath it. */
 static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
@@ -35,8 +36,11 @@ static bool awaits_users(const struct core *core, const struct member *m)
          i = core_member(core, i)->next_on_node)
         if (is_in_the_way(core, i, m->service))
             return true;
+    /* Nothing stops the dependants of a group that is taken over where it runs. */
+    const struct service *head = core_service(core, dependency_head(core, m->service));
     return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) &&
-           !order_takes_over(core, s) && order_find_active_user(core, m->service) != NONE;
+           !order_takes_over(core, ledger_is_moving(head) && !ledger_is_moving(s) ? head : s) &&
+           order_find_active_user(core, m->service) != NONE;
 }
 
 bool plan_stray(const struct core *core, int32_t member, struct decision *d, enum action *action)
