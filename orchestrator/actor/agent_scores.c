@@ -111,11 +111,13 @@ void agent_scores_read(struct actor_node *node, size_t member, const char *text)
 void agent_scores_note_role(struct actor *actor, size_t member)
 {
     struct finding *finding = member < actor->member_count ? &actor->findings[member] : NULL;
-    if (finding == NULL || !finding->is_scored || is_reported(actor, member) ||
-        !is_all_logged(&actor->nodes[finding->node]))
+    if (finding == NULL || !finding->is_scored || is_reported(actor, member))
+        return;
+    struct actor_node *node = actor_find_node(actor, actor->policy->nodes[finding->node]->name);
+    if (node == NULL || !is_all_logged(node))
         return;
     finding->scored_role = (uint8_t)agent_role_of(actor, member);
-    send_score(&actor->nodes[finding->node], member);
+    send_score(node, member);
 }
 
 void agent_scores_note_sole(struct actor *actor, const struct pending_order *command)

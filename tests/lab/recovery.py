@@ -234,6 +234,20 @@ def a_resource_agent_promotes_it_where_it_is_active(lab):
     wait_for("the other leads", lambda: leads(3 - first), 30)
 
 
+@scenario(tier="sanitized", settings=HASTY, edits=[*PROMOTABLE, ("priority = 50", "priority = 150")], settle=False,
+          seconds=15, needs=("/usr/lib/ocf/resource.d/heartbeat/Stateful",))
+def agent_reports_its_first_promotion_on_the_second_node(lab):
+    """The report names that node, so the monitors go on and the role can move."""
+    def outputs():
+        return [c["output"] for c in lab.status()["checks"] if c["id"].endswith("/agent")]
+    lab.start()
+    wait_for("n2 leads", lambda: lab.is_settled("n2"), 40)
+    wait_for("its monitor sees that", lambda: any("promoted" in text for text in outputs()))
+    await_standbys(lab)
+    lab.ctl("failover", "web", "--yes")
+    wait_for("n1 leads", lambda: lab.is_settled("n1"), 30)
+
+
 @scenario(tier="slow", settings=HASTY, edits=PROMOTABLE, settle=False, seconds=20,
           needs=("/usr/lib/ocf/resource.d/heartbeat/Stateful",))
 def agent_without_a_score_is_not_promoted(lab):
