@@ -74,4 +74,4 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/policy/login_tests.c orchestrator/quorum/policy/login_tests.h \
 	orchestrator/quorum/policy/new_features.c orchestrator/quorum/policy/new_features.h \
 	orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/policy/policy_proposals.h
-libquorum_a_CPPFLAGS = $(AM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
+libquorum_a_CPPFLAGS = $(AM_CPPFLAGS)

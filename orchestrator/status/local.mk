@@ -234,7 +234,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/pages.h
 nodist_libstatus_a_SOURCES = orchestrator/status/assets.h orchestrator/status/openapi.h \
 	orchestrator/status/catalogues.h orchestrator/status/templates.h
-libstatus_a_CPPFLAGS = $(AM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
+libstatus_a_CPPFLAGS = $(AM_CPPFLAGS)
 libstatus_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) \
 	$(SQLITE_CFLAGS)
 

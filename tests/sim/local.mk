@@ -78,7 +78,7 @@ WHOLE_PRODUCT = \
 	orchestrator/checker/job.c orchestrator/checker/jobs_adopt.c orchestrator/checker/jobs_passive.c \
 	orchestrator/checker/urgency.c orchestrator/checker/shared_checks.c orchestrator/checker/reporter.c orchestrator/checker/schedule.c checks/cause.c checks/check_ops.c checks/range.c checks/perfdata.c checks/plugin_output.c \
 	orchestrator/sys/results.c
-WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS) -DEPHOR_VERSION='"$(PACKAGE_VERSION)"'
+WHOLE_CPPFLAGS = $(RAFT_SIM_CPPFLAGS)
 WHOLE_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) -O2
 WHOLE_LIBS = libexceptions.a libstatus.a libraftsim.a libholder.a $(NETTLE_LIBS) $(SSL_LIBS) libmachine.a libproto.a libcore.a libbase.a \
 	$(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)

@@ -3,6 +3,7 @@
  * waits for them. */
 #include "orchestrator/quorum/mesh/mesh_connect.h"
 
+#include "config.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
@@ -41,7 +42,7 @@ static void send_hello(struct outbound *out)
     hello.incarnation = params->incarnation;
     hello.run = params->run;
     hello.boot = (char *)(uintptr_t)params->boot;
-    hello.version = (char *)(uintptr_t)EPHOR_VERSION;
+    hello.version = (char *)(uintptr_t)PACKAGE_VERSION;
     size_t size = ephor__hello__pack(&hello, bytes);
     tls_link_send(out->link, bytes, size);
 }

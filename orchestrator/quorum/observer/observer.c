@@ -1,5 +1,6 @@
 #include "orchestrator/quorum/observer/observer.h"
 
+#include "config.h"
 #include "orchestrator/quorum/observer/observer_process.h"
 
 #include "orchestrator/base/contract.h"
@@ -38,7 +39,7 @@ static int send_report(struct observer_process *o, uint32_t to, Ephor__Report *r
 {
     report->sees = o->sees;
     report->reason = o->reason;
-    report->version = (char *)(uintptr_t)EPHOR_VERSION;
+    report->version = (char *)(uintptr_t)PACKAGE_VERSION;
     ProtobufCBinaryData bytes = message_to_bytes(WATCH_OF(REPORT, report, report));
     int err = mesh_send(o->mesh, to, MESH_WATCH, bytes.data, bytes.len);
     free(bytes.data);

@@ -7,6 +7,7 @@
  * in turns, between which the process does its other work. */
 #include "orchestrator/status/api/sse.h"
 
+#include "config.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/api/api.h"
@@ -95,7 +96,7 @@ static void send_hello(struct sse *sse, struct client *client)
     buf_init(&data, 1024);
     jsonw_init(&w, &data);
     jsonw_object(&w, NULL);
-    jsonw_text(&w, "version", EPHOR_VERSION);
+    jsonw_text(&w, "version", PACKAGE_VERSION);
     jsonw_object_end(&w);
     send_event(sse, client, "hello", &data);
     buf_close(&data);

@@ -1,6 +1,7 @@
 /* Metrics of this process, its siblings and the log. */
 #include "orchestrator/status/metrics/metrics_samples.h"
 
+#include "config.h"
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/archive/archive.h"
@@ -17,7 +18,7 @@
 
 void metric_ephor_build_info(struct page *page)
 {
-    metrics_sample(page, &(struct labels){{"version"}, {EPHOR_VERSION}}, 1);
+    metrics_sample(page, &(struct labels){{"version"}, {PACKAGE_VERSION}}, 1);
 }
 
 void metric_process_cpu_seconds_total(struct page *page)

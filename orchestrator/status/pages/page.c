@@ -1,6 +1,7 @@
 /* From an address to a page: its frame, and who writes what is in it. */
 #include "orchestrator/status/pages/page.h"
 
+#include "config.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/status/pages/page_login.h"
 #include "orchestrator/status/pages/pages.h"
@@ -155,7 +156,7 @@ static void write_head(struct page *p, const struct page_assets *assets, const s
         buf_text(p->out, "<noscript><meta http-equiv=\"refresh\" content=\"15\"></noscript>");
     buf_text(p->out, "</head>\n");
     html_format(p->out, "<body class=\"%s%s\" data-version=\"%s\"%s>\n",
-                r->is_compact ? "compact " : "", r->is_wall ? "wall" : "", EPHOR_VERSION,
+                r->is_compact ? "compact " : "", r->is_wall ? "wall" : "", PACKAGE_VERSION,
                 p->view->older != NULL || is_report ? " data-still" : "");
     html_format(p->out,
                 "<a class=\"skip\" href=\"#main\">%s</a>\n<header><a class=\"brand\" href=\"%s/",
@@ -192,7 +193,7 @@ static void write_foot(struct page *p)
 {
     const char *zone = p->request->locale.zone;
     buf_text(p->out, "</main>\n<footer><p>");
-    put(p, "Ephor %s on %s, made at ", EPHOR_VERSION, p->view->feed->controller_name);
+    put(p, "Ephor %s on %s, made at ", PACKAGE_VERSION, p->view->feed->controller_name);
     put_date(p, p->view->now_wall_ms);
     put_text(p, ". ");
     if (zone[0] != '\0' && !locale_is_zone_known())

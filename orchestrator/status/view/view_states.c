@@ -1,4 +1,5 @@
 /* The states of services, addresses and controllers that a view shows, also without a leader. */
+#include "config.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
@@ -149,7 +150,7 @@ const char *view_version(const struct feed *feed, const char *controller)
 {
     const Ephor__Membership *members = feed->state == NULL ? NULL : feed->state->members;
     if (strcmp(controller, feed->controller_name) == 0)
-        return EPHOR_VERSION;
+        return PACKAGE_VERSION;
     for (size_t i = 0; members != NULL && i < members->n_members; i++) {
         const Ephor__FeedPeer *peer = quorum_loss_peer(feed->state, members->members[i]->id);
         if (peer != NULL && strcmp(members->members[i]->name, controller) == 0)
