@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
@@ -11,6 +12,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/lapses.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 static void add_regrant(const struct core *core, int32_t vip, struct rule_trace *trace)
 {
@@ -59,6 +61,34 @@ static void explain_restraint(const struct core *core, const struct service *s,
         rule_add(trace, RULE_LAPSES, false, text);
 }
 
+static bool explain_halt(const struct core *core, int32_t service, struct rule_trace *trace)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member_instance *instance = ledger_instance_of(core, i);
+        char text[LINE_SIZE], wait[32];
+        if (instance->failed_halts == 0 || instance->halt_again_ms <= core->at_ms)
+            continue;
+        text_format(text, sizeof(text),
+                    _("the stop of %s on %s has failed, and is tried again in %s; to go on without "
+                      "it, run 'ephorctl pause %s'"),
+                    service_name(s), core_node_of(core, i)->name,
+                    rule_time_left(core, trace, instance->halt_again_ms, wait), service_name(s));
+        rule_add(trace, RULE_STOP_FAILED, false, text);
+        return true;
+    }
+    return false;
+}
+
+/* An instance that does not stop holds the repair of a member, even if the service is healthy. */
+static void explain_halts(const struct core *core, int32_t service, struct rule_trace *trace)
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i = service; i != NONE && !explain_halt(core, i, trace);)
+        i = tie_walk_next(&walk);
+}
+
 uint32_t core_explain(const struct core *core, int32_t service,
                       struct explanation explanations[EXPLANATIONS_MAX])
 {
@@ -74,6 +104,8 @@ uint32_t rule_explain_at(const struct core *core, int32_t service, int64_t wall_
     core_decide(core, service, &trace, &decision);
     explain_vips(core, service, &trace);
     explain_restraint(core, core_service(core, service), &trace);
+    if (decision.rule != RULE_STOP_FAILED)
+        explain_halts(core, service, &trace);
     replication_explain(core, service, &trace);
     return trace.count;
 }

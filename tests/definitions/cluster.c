@@ -15,7 +15,7 @@ static struct world {
         bool runs, is_promoted;
     } instances[INSTANCES_MAX];
     size_t count;
-    bool is_off[NODES];
+    bool is_off[NODES], lacks_ssh[NODES];
     uint32_t boots[NODES];
     char record[RECORD_SIZE], faulty[TEXT_SIZE];
     enum fault fault;
@@ -129,7 +129,8 @@ static bool carry_out(const struct order *order)
         append(world.record, text);
         cluster_crash(NULL, core_node(core, order->node)->name);
         world.is_off[order->node] = true;
-    } else if (world.is_off[order->node] || (order->kind == ORDER_HOLD && !order->acquire))
+    } else if (world.is_off[order->node] || world.lacks_ssh[order->node] ||
+               (order->kind == ORDER_HOLD && !order->acquire))
         return false;
     outcome.kind = (Ephor__OrderKind)order->kind;
     outcome.order = order->id;
@@ -205,7 +206,7 @@ static void report_reach(int32_t node)
     text_format(boot, sizeof(boot), "boot-%u", world.boots[node]);
     reach.controller = 1;
     reach.node = core_node(cluster.machine.core, node)->name;
-    reach.reachable = !world.is_off[node];
+    reach.reachable = !world.is_off[node] && !world.lacks_ssh[node];
     reach.boot = boot;
     apply(EPHOR__FACT__BODY_REACH, &reach);
 }
@@ -360,6 +361,12 @@ void cluster_power_on(const char *node)
 void cluster_cut(const char *node, bool is_cut)
 {
     world.is_off[node[1] - '1'] = is_cut;
+    report_reach(node[1] - '1');
+}
+
+void cluster_cut_ssh(const char *node, bool is_cut)
+{
+    world.lacks_ssh[node[1] - '1'] = is_cut;
     report_reach(node[1] - '1');
 }
 

@@ -60,6 +60,7 @@ void cluster_start_by_hand(const char *service, const char *node);
 void cluster_power_off(const char *node);
 void cluster_power_on(const char *node);
 void cluster_cut(const char *node, bool is_cut);
+void cluster_cut_ssh(const char *node, bool is_cut); /* Its checks go on. */
 void cluster_ask(Ephor__Verb verb, const char *service, const char *node);
 
 /* Goes on from a snapshot, which has to give the same snapshot again. */

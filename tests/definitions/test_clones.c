@@ -93,6 +93,48 @@ TEST(a_node_that_has_booted_starts_them_in_order, .rows = 2)
     EXPECT(_i ? "start mount n2, start web n2, " : "start mount n1, start web n1, ");
 }
 
+#define DB_AND_WIDE_WEB SERVICE("db", ON_2 AGENT(1)) SERVICE("web", ON_3 CLONE(1) REQUIRES("db"))
+
+TEST(an_instance_that_was_cut_off_is_restarted_when_it_returns, .rows = 2)
+{
+    cluster_start(DB_AND_WIDE_WEB);
+    cluster_cut("n3", true);
+    EXPECT("");
+    if (_i)
+        cluster_crash("db", "n1");
+    else
+        cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    cluster_run(45000);
+    cluster_restore();
+    cluster_cut("n3", false);
+    EXPECT("stop web n3, start web n3, ");
+}
+
+TEST(an_unreachable_instance_that_works_holds_a_planned_stop)
+{
+    cluster_start(SERVICE("db", ON_2 AGENT(1)) SERVICE(
+        "web", ON_3 "agent = [ \"ocf:test:Dummy\", \"id=1\" ]; "
+                    "checks = [ \"port\" ]; run = \"everywhere\"; " REQUIRES("db")));
+    cluster_cut_ssh("n3", true);
+    EXPECT("");
+    cluster_ask(EPHOR__VERB__STOP_SERVICE, "db", "");
+    ck_assert_ptr_null(strstr(cluster_run(45000), "db"));
+    cluster_cut_ssh("n3", false);
+    EXPECT("stop web n3, stop db n1, ");
+}
+
+TEST(it_is_left_alone_if_nothing_was_stopped_beneath_it)
+{
+    cluster_start(DB_AND_WIDE_WEB);
+    cluster_cut("n3", true);
+    cluster_set_fault("stop web n2", FAULT_FAILS);
+    EXPECT("");
+    cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
+    cluster_run(45000);
+    cluster_cut("n3", false);
+    EXPECT("");
+}
+
 TEST(a_failed_stop_keeps_the_required_service_in_place, .rows = 2)
 {
     cluster_start(DB_AND_WEB);
@@ -111,6 +153,18 @@ TEST(a_failed_stop_delays_the_repair_of_the_mount, .rows = 2)
     cluster_set_fault("", FAULT_NONE);
     ck_assert_ptr_null(strstr(cluster_run(300000), "n1"));
     EXPECT_RUNNING(BOTH_RUN);
+}
+
+TEST(why_names_the_failed_stop_that_delays_a_repair)
+{
+    struct explanation why[EXPLANATIONS_MAX];
+    cluster_start(MOUNT(1) WEB);
+    cluster_set_fault("stop web n2", FAULT_FAILS);
+    cluster_crash("mount", "n2");
+    EXPECT("stop web n2, ");
+    const struct core *core = cluster.machine.core;
+    uint32_t count = core_explain(core, core_find_service(core, "mount"), why);
+    ck_assert_ptr_nonnull(strstr(why[count - 1].text, "the stop of web on n2 has failed"));
 }
 
 TEST(a_failed_start_is_repaired)
@@ -383,6 +437,43 @@ TEST(the_promoted_instance_is_renewed_last)
     cluster_start(MOUNT(1) PROMOTABLE(1));
     cluster_apply(MOUNT(1) PROMOTABLE(2));
     EXPECT("stop db n2, start db#2 n2, demote db n1, stop db n1, start db#2 n1, promote db#2 n1, ");
+}
+
+TEST(a_changed_dependant_is_renewed_by_the_restart_beneath_it)
+{
+    cluster_start(MOUNT(1) WEB);
+    cluster_apply(MOUNT(2) SERVICE("web", ON_2 CLONE(2) REQUIRES("mount")));
+    EXPECT("stop web n2, stop mount n2, start mount#2 n2, start web#2 n2, "
+           "stop web n1, stop mount n1, start mount#2 n1, start web#2 n1, ");
+}
+
+#define DISK_AND_FILES(id)                                \
+    SERVICE("disk", ON_2 AGENT(id) "promotable = true; ") \
+    SERVICE("files", ON_2 AGENT(id) REQUIRES("disk") "together = \"disk\"; ")
+
+TEST(a_new_definition_does_not_start_on_the_old_one)
+{
+    cluster_start(DISK_AND_FILES(1));
+    cluster_apply(DISK_AND_FILES(2));
+    EXPECT("stop disk n2, start disk#2 n2, stop files n1, demote disk n1, stop disk n1, "
+           "start disk#2 n1, promote disk#2 n1, start files#2 n1, ");
+}
+
+#define TWO_BASES(id)                                                  \
+    MOUNT(id)                                                          \
+    SERVICE("cache", "members = ( { node = \"n2\"; priority = 3; }, "  \
+                     "{ node = \"n1\"; priority = 2; } ); " CLONE(id)) \
+    SERVICE("web", ON_2 CLONE(1) "requires = [ \"mount\", \"cache\" ]; ")
+
+TEST(two_changed_requirements_leave_one_instance_running)
+{
+    cluster_start(TWO_BASES(1));
+    cluster_apply(TWO_BASES(2));
+    for (int i = 0; i < 200; i++) {
+        cluster_run(250);
+        ck_assert_ptr_nonnull(strstr(cluster_instances(), "web"));
+    }
+    EXPECT_RUNNING("cache#2 n1, cache#2 n2, mount#2 n1, mount#2 n2, web n1, web n2, ");
 }
 
 TEST(a_second_change_finds_the_instance_that_is_being_started)

@@ -34,8 +34,9 @@
       "An instance that a node starts by itself runs next to the active one until Ephor has "      \
       "found and stopped it.")                                                                     \
     X(LOST_CLONE, "lost-clone", "ORDERED", \
-      "An instance of a clone that cannot be reached holds nothing beneath it, unless it is " \
-      "promoted. One whose stop has failed holds no start.") \
+      "An instance of a clone that cannot be reached holds no repair beneath it, unless it is " \
+      "promoted. It holds a planned stop only while its checks pass, and is otherwise restarted " \
+      "when its node returns. One whose stop has failed holds no start.") \
     X(DECLARED_STOPPED, "declared-stopped", "ONE-PRIMARY",                                         \
       "A member that a person has wrongly declared stopped runs until Ephor reaches its node "     \
       "again.")                                                                                    \

@@ -306,8 +306,10 @@ static void begin_confirm(struct core *core, struct member *m, bool has_succeede
 
 static void forget_halt(struct core *core, struct member *m)
 {
-    if (core_member_more(core, m)->instance.is_halted)
-        core_change_member(core, m)->instance.is_halted = false;
+    const struct member_instance *instance = &core_member_more(core, m)->instance;
+    if (instance->is_halted || instance->owes_halt)
+        core_change_member(core, m)->instance.is_halted =
+            core_change_member(core, m)->instance.owes_halt = false;
 }
 
 static void note_end_of_command(struct core *core, struct member *m, bool has_failed)
@@ -393,6 +395,8 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
         m->rule = (uint8_t)d->rule;
     } else if (step->action == ACTION_STOP_STRAY) {
         unconfirmed_stop_begin(core, d->target, effects);
+    } else if (step->action == ACTION_DEFER_HALT) {
+        core_change_member(core, m)->instance.owes_halt = true;
     } else if (step->action == ACTION_DOUBT) {
         evidence_expire(core, d->target);
         m->rule = RULE_NONE;

@@ -233,6 +233,7 @@ static const struct {
     [ACTION_HALT] = {~0U, may_halt},
     [ACTION_LAUNCH] = {~0U, may_launch},
     [ACTION_STOP_STRAY] = {~0U, is_stray},
+    [ACTION_DEFER_HALT] = {~0U, is_idle},
 };
 
 bool ledger_is_suspended(const struct core *core, int32_t service)

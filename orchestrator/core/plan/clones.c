@@ -19,7 +19,7 @@
 #include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/health.h"
 
-/* Is a clone that requires this member's service stopped or starting on the same node? One that
+/* Is a clone that requires this member's service stopping or starting on the same node? One that
  * waits for something else would not return any sooner. */
 static bool has_returning_user(const struct core *core, int32_t member)
 {
@@ -35,10 +35,26 @@ static bool has_returning_user(const struct core *core, int32_t member)
         if (user == NONE || s->is_stopped || pause_of(core, i) != NULL)
             continue;
         struct missing missing = order_find_missing(core, i, m->node, &unused);
-        if (ledger_is_busy(core_member(core, user)) ||
+        struct going going = order_find_going_on(core, i, m->node);
+        if (ledger_is_busy(core_member(core, user)) || (going.service != NONE && !going.is_gone) ||
             (ledger_instance_of(core, user)->is_halted &&
              (missing.service == NONE || missing.is_coming)))
             return true;
+    }
+    return false;
+}
+
+/* A new definition may need that of the service beneath it, whose restart renews this one, too. */
+static bool has_outdated_base(const struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_DOWN);
+    for (int32_t base; (base = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, base);
+        for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+            if (ledger_is_outdated(core, i) && (s->is_clone || s->active == i) &&
+                service_has_stop(s) && node_is_reached(core_node_of(core, i)))
+                return true;
     }
     return false;
 }
@@ -57,14 +73,16 @@ bool plan_may_renew(const struct core *core, int32_t member, struct decision *d)
                       ledger_progress(s) == GOAL_BETWEEN && ledger_goal(s).origin == member;
     if (is_demoted || core_member(core, member)->verdict == STATE_CRITICAL)
         return true;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+    if (has_outdated_base(core, core_member(core, member)->service))
+        return false;
+    for (int32_t i = s->member_first; s->is_clone && i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
         if (i == member || !node_is_reached(core_node(core, m->node)))
             continue;
         bool goes_first = s->active == member && ledger_instance_of(core, i)->failed_halts == 0;
         bool works = m->has_worked && m->verdict <= STATE_WARNING;
-        if (ledger_is_busy(m) ||
-            (ledger_is_outdated(core, i) ? goes_first : !works || has_returning_user(core, i)))
+        if (ledger_is_busy(m) || has_returning_user(core, i) ||
+            (ledger_is_outdated(core, i) ? goes_first : !works))
             return false;
     }
     return true;
@@ -82,6 +100,8 @@ static bool has_reason(const struct core *core, int32_t member, struct decision 
         rule_decide(d, NULL, RULE_ORDERED, "it requires %s, which %s",
                     service_name(core_service(core, going.service)),
                     going.is_gone ? _("has no active member") : _("is being stopped"));
+    else if (ledger_instance_of(core, member)->owes_halt)
+        rule_decide(d, NULL, RULE_ORDERED, "what it requires was stopped while it was unreachable");
     else if (ledger_is_outdated(core, member) &&
              (ledger_is_busy(m) || plan_may_renew(core, member, d)))
         rule_decide(d, NULL, RULE_REDEFINED, "its definition has changed");
@@ -120,8 +140,8 @@ static bool wants_halt(const struct core *core, int32_t member, struct decision 
     if (ledger_is_unstarted(core, member) || !has_reason(core, member, d) ||
         ledger_has_role(core_service(core, m->service), member))
         return false;
-    bool is_automatic =
-        d->rule != RULE_ORDERED || order_find_going_on(core, m->service, m->node).is_gone;
+    struct going going = order_find_going_on(core, m->service, m->node);
+    bool is_automatic = d->rule != RULE_ORDERED || going.service == NONE || going.is_gone;
     if (again_ms > core->at_ms) {
         rule_wake(d, again_ms);
         return false;
@@ -206,6 +226,22 @@ static bool needs_first_start(const struct core *core, int32_t member)
            !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }
 
+/* The others do not wait for an instance that is cut off, but it may not outlast their stop. */
+static bool misses_halt(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    if (node_standing(core_node(core, m->node)) != STANDING_LOST ||
+        ledger_instance_of(core, member)->owes_halt || pause_of(core, m->service) != NULL)
+        return false;
+    int32_t base = order_find_going_on(core, m->service, m->node).service;
+    if (base == NONE)
+        return false;
+    const struct service *s = core_service(core, base);
+    int32_t restarted = order_find_restarted(core, s);
+    return restarted == NONE ? ledger_progress(s) != GOAL_SET
+                             : ledger_running(core_member(core, restarted)) != COMMAND_CLEAR;
+}
+
 bool plan_clone(const struct core *core, int32_t member, struct decision *d, enum action *action)
 {
     const struct member *m = core_member(core, member);
@@ -225,6 +261,10 @@ bool plan_clone(const struct core *core, int32_t member, struct decision *d, enu
     }
     if (needs_first_start(core, member)) {
         *action = launch(core, member, true, d);
+        return true;
+    }
+    if (misses_halt(core, member)) {
+        *action = ACTION_DEFER_HALT;
         return true;
     }
     *action = wants_halt(core, member, d) ? ACTION_WANT_RESTART : ACTION_NONE;

@@ -25,7 +25,7 @@ bool plan_stray(const struct core *core, int32_t member, struct decision *d, enu
 /* Returns false if the instance has no reason to be stopped or started as part of a clone. */
 bool plan_clone(const struct core *core, int32_t member, struct decision *d, enum action *action);
 
-/* May this outdated instance of a clone be stopped now, without taking the last one away? */
+/* Is it this outdated instance's turn? Changed requirements go first, and a clone keeps one. */
 bool plan_may_renew(const struct core *core, int32_t member, struct decision *d);
 
 /* Works like decide_member, and also respects the order of services. */

@@ -368,6 +368,30 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
     return true;
 }
 
+/* A stop that can wait does not begin beneath an instance whose checks show that it works. */
+static bool has_unreachable_instance(const struct core *core, int32_t user, int32_t base,
+                                     struct stop_terms terms, struct rule_trace *trace,
+                                     struct decision *d)
+{
+    const struct service *s = core_service(core, user);
+    if (terms.index != UINT64_MAX || terms.may_fence_any || s->is_observed ||
+        core_service(core, base)->verdict == STATE_CRITICAL || pause_of(core, user) != NULL)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        if (node_standing(core_node(core, m->node)) != STANDING_LOST ||
+            m->verdict > STATE_WARNING || ledger_instance_of(core, i)->is_halted ||
+            need_of(core, user, base, m->node) != NEEDS_WHOLE)
+            continue;
+        rule_decide(d, trace, RULE_STOP_FAILED,
+                    "%s has to stop first, but it runs on %s, which is unreachable; to go on "
+                    "without it, run 'ephorctl pause %s'",
+                    service_name(s), core_node(core, m->node)->name, service_name(s));
+        return true;
+    }
+    return false;
+}
+
 static bool is_blocked_by(const struct core *core, int32_t user, int32_t base, int32_t member,
                           struct stop_terms terms, struct rule_trace *trace, struct decision *d)
 {
@@ -375,7 +399,9 @@ static bool is_blocked_by(const struct core *core, int32_t user, int32_t base, i
     return (need_of_active(core, user, base) == member &&
             is_stuck(core, user, base, terms, trace, d)) ||
            (core_service(core, user)->is_clone && tie_walk_find_first(core, user, base) != NONE &&
-            has_stuck_instance(core, user, base, member, trace, d));
+            (has_stuck_instance(core, user, base, member, trace, d) ||
+             (member == NEEDS_WHOLE &&
+              has_unreachable_instance(core, user, base, terms, trace, d))));
 }
 
 bool order_is_blocked_on(const struct core *core, int32_t member, struct stop_terms terms,

@@ -128,8 +128,7 @@ static bool is_redefined(struct look *l)
     return ledger_is_outdated(l->core, l->s->active) && service_has_stop(l->s) &&
            (look_active(l)->verdict != STATE_CRITICAL || l->head != l->s ||
             look_find_other(l) == NONE) &&
-           node_is_reached(look_node(l)) &&
-           (!l->s->is_clone || plan_may_renew(l->core, l->s->active, l->d)) &&
+           node_is_reached(look_node(l)) && plan_may_renew(l->core, l->s->active, l->d) &&
            look_want(l, l->s->active, _("its definition has changed"));
 }
 

@@ -10,8 +10,8 @@
 #include "orchestrator/core/recovery/findings.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/command_limit.h"
-#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 /* A failed stop is no stop, so it holds the instances beneath it. */
 static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)

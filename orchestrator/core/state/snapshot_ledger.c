@@ -8,7 +8,8 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     bool has_any = instance.former_index != 0 || instance.halt_again_ms != 0 ||
                    instance.booted_ms != 0 || instance.restarted_ms != 0 ||
                    instance.failed_halts > 0 || instance.is_halted || instance.was_launched ||
-                   instance.is_declared || instance.failed_ms != 0 || instance.doubted_ms != 0;
+                   instance.is_declared || instance.failed_ms != 0 || instance.doubted_ms != 0 ||
+                   instance.owes_halt;
     visit_bool(v, &has_worked);
     visit_bool(v, &has_any);
     if (v->mode == VISIT_READ)
@@ -24,6 +25,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     visit_time(v, &instance.doubted_ms);
     visit_u8(v, &instance.failed_halts, FAILED_STOPS_MAX + 1);
     visit_bool(v, &instance.is_halted);
+    visit_bool(v, &instance.owes_halt);
     visit_bool(v, &instance.was_launched);
     visit_bool(v, &instance.is_declared);
     if (v->mode == VISIT_READ)
