@@ -207,12 +207,17 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
 static void settle_stale(struct core *core, int32_t service, bool has_moved,
                          struct effects *effects)
 {
+    const struct service *s = core_service(core, service);
+    uint8_t verdict = s->verdict;
     stale_settle(core, service);
     has_moved |= settle_service(core, service, effects);
     core->is_fence_stale |= has_moved;
-    if (has_moved && core_service(core, service)->is_tied)
+    if (has_moved && s->is_tied)
         stale_tied(core);
     stale_settle(core, service);
+    /* SAME: its verdict decides where its followers are fit, and so where it is fit itself. */
+    if (s->has_followers && s->verdict != verdict && core->rules >= RULES_PLANNER)
+        stale_service(core, service);
     stale_note(core, service);
     if (has_moved)
         command_limit_count(core);

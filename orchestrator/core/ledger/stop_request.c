@@ -130,7 +130,9 @@ static bool is_starting(const struct core *core, int32_t service)
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (ledger_instance_of(core, i)->is_halted &&
-            is_order((enum rule)core_member(core, i)->rule))
+            is_order((enum rule)core_member(core, i)->rule) &&
+            !node_is_unreachable(core_node_of(core, i)) &&
+            dependency_find_failed_base(core, i) == NONE)
             return true;
     return activity_is_open(core, s) || (s->active == NONE && is_order((enum rule)s->rule));
 }

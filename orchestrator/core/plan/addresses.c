@@ -199,6 +199,21 @@ static bool arrives(const struct core *core, int32_t i, struct rule_trace *trace
     return d->target != NONE;
 }
 
+/* A service that has only made way comes back to its node, unless `apart` forbids it by then. */
+static bool is_place_of_other(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    for (int32_t i = core_node(core, m->node)->members; i != NONE;
+         i = core_member(core, i)->next_on_node) {
+        int32_t other = core_member(core, i)->service;
+        const struct service *s = core_service(core, other);
+        if (s->active == NONE && ledger_was_moved_by(s, RULE_ORDERED) &&
+            ledger_goal(s).origin == i && dependency_is_apart(core, m->service, other))
+            return true;
+    }
+    return false;
+}
+
 /* Rule 25. */
 static bool rebalances(const struct core *core, int32_t service, struct rule_trace *trace,
                        struct decision *d, int32_t *i)
@@ -206,7 +221,7 @@ static bool rebalances(const struct core *core, int32_t service, struct rule_tra
     int32_t to;
     char wait[32];
     *i = shares_find_surplus(core, service, &to);
-    if (*i == NONE)
+    if (*i == NONE || is_place_of_other(core, to))
         return false;
     const struct vip *vip = core_vip(core, *i);
     const char *name = core_node_of(core, to)->name;

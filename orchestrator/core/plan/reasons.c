@@ -216,12 +216,14 @@ static bool may_be_demoted(struct look *l)
            l->core->at_ms < order_retry_ms(l->core, l->s) && has_lost_role(l);
 }
 
-/* A restart comes first, and what holds that may hold the move as well. */
+/* A restart comes first, and what holds that may hold the move as well. A follower whose instance
+ * Ephor has stopped has not failed. */
 static bool has_failed(struct look *l)
 {
     struct decision restart;
     char text[TEXT_SIZE];
-    if (look_active(l)->verdict != STATE_CRITICAL)
+    if (look_active(l)->verdict != STATE_CRITICAL ||
+        (!l->is_own && ledger_is_halting(l->core, l->s->active)))
         return false;
     verdict_explain_member(l->core, l->s->active, text);
     if (l->is_own)

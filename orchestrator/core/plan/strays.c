@@ -37,9 +37,12 @@ static bool awaits_users(const struct core *core, const struct member *m)
         if (is_in_the_way(core, i, m->service))
             return true;
     /* Nothing stops the dependants of a group that is taken over where it runs. */
-    const struct service *head = core_service(core, dependency_head(core, m->service));
+    int32_t head = dependency_head(core, m->service);
+    for (int32_t i = head; i != NONE; i = dependency_next_of_group(core, head, i))
+        if (ledger_is_moving(core_service(core, i)) && (i == m->service || !ledger_is_moving(s)) &&
+            order_takes_over(core, core_service(core, i)))
+            return false;
     return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) &&
-           !order_takes_over(core, ledger_is_moving(head) && !ledger_is_moving(s) ? head : s) &&
            order_find_active_user(core, m->service) != NONE;
 }
 

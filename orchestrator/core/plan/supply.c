@@ -264,7 +264,7 @@ static bool is_about_to_start(const struct core *core, int32_t service)
     if (ledger_is_moving(s))
         return fence_awaited(core, service) == NONE;
     if (s->active != NONE)
-        return is_about_to_restart(core, s->active);
+        return s->rule != RULE_STOP_FAILED && is_about_to_restart(core, s->active);
     if (s->is_spread || (missing.service != NONE && !missing.is_coming &&
                          !is_about_to_start(core, missing.service)))
         return false;

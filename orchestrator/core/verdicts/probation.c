@@ -1,6 +1,7 @@
 #include "orchestrator/core/verdicts/probation.h"
 
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/state/stale.h"
@@ -63,9 +64,11 @@ static struct probation_terms judge_change(const struct core *fresh, const struc
         return terms;
     }
     int32_t target = find_old_target(fresh, to, old);
-    /* The policy is not to blame for a problem that this check had already reported. */
+    /* The policy is not to blame for a problem that this check had already reported, or for the
+     * result of a monitor that goes on with the former definition. */
     terms.keeps_power = target == NONE || !may_target_serve(fresh, to, old, target) ||
-                        (from != NULL && !to->failover && from->told != STATE_OK);
+                        (from != NULL && !to->failover && from->told != STATE_OK) ||
+                        (from != NULL && from->is_monitor && ledger_is_outdated(old, target));
     if (terms.keeps_power && (target == NONE || !to->failover))
         return (struct probation_terms){.probation = PROBATION_NONE};
     if (terms.probation != PROBATION_CHANGED)
