@@ -376,9 +376,11 @@ static void open_clone_command(struct core *core, const struct plan_step *step,
     if (service_settings(s)->restart_timeout_ms > timeout_ms)
         timeout_ms = service_settings(s)->restart_timeout_ms;
     core_change_member(core, m)->order = is_halt ? core_member_more(core, m)->order : core->index;
-    if (!is_halt)
-        core_change_member(core, m)->instance.is_halted =
-            core_change_member(core, m)->instance.was_launched = true;
+    if (!is_halt) {
+        struct member_instance *instance = &core_change_member(core, m)->instance;
+        instance->is_halted = instance->was_launched = true;
+        instance->owes_halt = false;
+    }
     m->rule = RULE_ORDERED;
     restart_set_step(core, m, is_halt ? STEP_HALTING : STEP_RESTARTING,
                      timeout_ms + ORDER_SLACK_MS);

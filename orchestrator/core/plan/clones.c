@@ -100,7 +100,7 @@ static bool has_reason(const struct core *core, int32_t member, struct decision 
         rule_decide(d, NULL, RULE_ORDERED, "it requires %s, which %s",
                     service_name(core_service(core, going.service)),
                     going.is_gone ? _("has no active member") : _("is being stopped"));
-    else if (ledger_instance_of(core, member)->owes_halt)
+    else if (ledger_instance_of(core, member)->owes_halt && !ledger_is_unstarted(core, member))
         rule_decide(d, NULL, RULE_ORDERED, "what it requires was stopped while it was unreachable");
     else if (ledger_is_outdated(core, member) &&
              (ledger_is_busy(m) || plan_may_renew(core, member, d)))

@@ -361,9 +361,9 @@ static bool await_instance(struct move *m)
 static bool avoid_drained_node(struct move *m)
 {
     const struct node *node = core_node_of(m->core, m->goal.member);
-    bool may_choose = m->goal.rule == RULE_ORDERED ||
-                      (m->goal.rule != RULE_TOGETHER && m->goal.member != m->goal.origin);
-    if (!may_choose || m->follows || !node->in_maintenance ||
+    bool has_choice =
+        m->goal.rule == RULE_ORDERED || m->goal.rule == RULE_FAILBACK || m->goal.rule == RULE_DRAIN;
+    if (!has_choice || m->follows || !node->in_maintenance ||
         replication_of(m->core, m->service) != NULL)
         return false;
     if (fit_best(m->core, m->service, m->goal.member) == NONE)

@@ -127,7 +127,8 @@ int64_t common_cause_fall_ms(const struct core *core, int32_t member)
     return m->verdict == STATE_CRITICAL && should_pass ? m->since_ms : 0;
 }
 
-/* Only what was the newest on its node may have left another one to be that. */
+/* Only what was the newest on its node may have left another one to be that. While many have
+ * failed, any member can decide whether one service is to blame. */
 void common_cause_changed(struct core *core, int32_t member, int64_t before_ms)
 {
     struct node *node = core_node(core, core_member(core, member)->node);
@@ -136,7 +137,7 @@ void common_cause_changed(struct core *core, int32_t member, int64_t before_ms)
         node->fallen_ms = fall_ms;
     else if (before_ms == node->fallen_ms && fall_ms != before_ms)
         node->is_fallen_stale = true;
-    else
+    else if (!core->is_many_held || core->rules < RULES_PLANNER)
         return;
     core->is_many_stale = true;
 }
