@@ -213,3 +213,22 @@ TEST(earlier_rules_restart_nothing_and_the_forecast_says_so)
     ck_assert_int_eq(count, 1);
     conf_free(conf);
 }
+
+#define FRONT(name, settings) SERVICE(name, ON_2 "vips = [ \"front\" ]; " settings)
+
+TEST(a_renamed_service_keeps_its_address_and_its_node, .rows = 2)
+{
+    cluster_start(_i ? FRONT("shop", AGENT(1)) : FRONT("shop", CLONE(1)));
+    cluster_ask(EPHOR__VERB__FAILOVER, "shop", "n2");
+    cluster_run(45000);
+    int64_t held_ms = core_vip(cluster.machine.core, 0)->since_ms;
+    cluster_start_by_hand("store", "n2");
+    if (!_i)
+        cluster_start_by_hand("store", "n1");
+    cluster_apply(_i ? FRONT("store", AGENT(1)) : FRONT("store", CLONE(1)));
+    EXPECT("");
+    const struct vip *vip = core_vip(cluster.machine.core, 0);
+    ck_assert_int_eq(vip->phase, VIP_HELD);
+    ck_assert_int_eq(vip->holder, 1);
+    ck_assert_int_eq(vip->since_ms, held_ms);
+}

@@ -283,9 +283,11 @@ TEST(test_a_service_that_runs_on_a_leaving_member_is_not_forgotten)
     ck_assert_ptr_nonnull(strstr(b.refusal, "'web' may still run on 'n1'"));
 }
 
+/* One on the same nodes would be the same service under another name. */
 TEST(test_a_service_that_left_lets_go_of_its_addresses)
 {
     draft.service_names[0] = "shop";
+    draft.nodes = draft.members[0][2] = 3;
     ck_assert(bench_adopt(&b, &draft));
     ck_assert_str_eq(bench_active(&b), "");
     ck_assert_uint_eq(orders_of(ORDER_RELEASE), 1);
