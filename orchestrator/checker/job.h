@@ -48,6 +48,7 @@ struct job_more { /* what most jobs need only while they run */
     bool is_superseded; /* During this run, the cluster has agreed that the target works again. */
     uint8_t vote;       /* of the newest run */
     int64_t began_ms;   /* What the next report tells has been so since then; 0: It is not known. */
+    int64_t failed_ms;  /* The failures before the newest results began then; 0: There were none. */
     int64_t first_error_ms, last_error_ms; /* of the errors that the window is following */
     struct window window;
     int64_t retry_due_ms;          /* while the current or next run is a repetition; otherwise 0 */

@@ -78,6 +78,8 @@ static void add_text(const struct report_item *item, Ephor__OpinionChange *chang
     job_add_items(job, change);
     if (job->more != NULL && job->more->began_ms != 0)
         change->age_ms = (uint32_t)MIN(now_mono_ms() - job->more->began_ms, INT32_MAX);
+    if (job->more != NULL && job->more->failed_ms != 0)
+        change->blip_ms = (uint32_t)MIN(now_mono_ms() - job->more->failed_ms, INT32_MAX);
     if (job->more == NULL || job->more->text == NULL)
         return;
     change->resource = job->more->resource;

@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* In-process checks that wait for answers at the same time: half of what the process may open,
  * since programs need some, too. */
@@ -21,8 +22,13 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
 {
     /* A run from before a recovery may time out after it, which is no new failure. */
     bool is_stale = job->more->is_superseded && observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
-    if (job->more->began_ms == 0 || job->more->vote != observation_vote(o))
+    if (job->more->began_ms == 0 || job->more->vote != observation_vote(o)) {
+        job->more->failed_ms = job->more->vote == STATE_CRITICAL ? job->more->began_ms : 0;
         job->more->began_ms = now_mono_ms() - o->duration_us / 1000;
+        /* A server that has only paused still answers those who have waited for less than that. */
+        if (job->more->failed_ms != 0 && job->opinion == STATE_OK && job->cause == CAUSE_HUNG)
+            job->more->began_ms = MAX(job->more->failed_ms, now_mono_ms() - job->check->timeout_ms);
+    }
     job->more->vote = (uint8_t)observation_vote(o);
     if (is_stale || job_holds_back(jobs, job, o)) {
         job_write_observation(jobs, job, o, job->more->started_wall_ms, 0);

@@ -4,6 +4,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/sites.h"
@@ -17,7 +19,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { GROWTH = 64 }; /* events */
+enum { GROWTH = 64 };             /* events */
+enum { LOSS_AGE_MAX_MS = 30000 }; /* A node that was lost earlier has served without SSH. */
 
 void timeline_close(struct timeline *timeline)
 {
@@ -115,6 +118,28 @@ static struct timeline_event *append(struct timeline *t)
     return memset(&t->events[t->count++], 0, sizeof(t->events[0]));
 }
 
+/* An address leaves a lost node before any check has failed there. */
+static bool leaves_lost_node(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_EVIDENCE && ledger_progress(s) < GOAL_SERVING &&
+           ledger_was_moved_by(s, RULE_OUT_OF_REACH) && ledger_goal(s).origin != NONE &&
+           node_is_unreachable(core_node_of(core, ledger_goal(s).origin));
+}
+
+/* Returns for how long a service has been down that is leaving a lost node, or 0. That node has
+ * failed at some time within the lease that ran out before it counted as lost. */
+static uint32_t find_loss_age_ms(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (core->rules < RULES_EVIDENCE || s->active == NONE ||
+        !node_is_unreachable(core_node_of(core, s->active)) ||
+        !(leaves_lost_node(core, s) || s->rule == RULE_OUT_OF_REACH))
+        return 0;
+    int64_t age_ms = core->at_ms - core_node_of(core, s->active)->reach_since_ms +
+                     timeline_unpromised_lease_ms(core, service) / 2;
+    return age_ms < LOSS_AGE_MAX_MS ? (uint32_t)age_ms : 0;
+}
+
 static struct service_status status_of(const struct machine *machine, int32_t service,
                                        int64_t wall_ms)
 {
@@ -124,6 +149,8 @@ static struct service_status status_of(const struct machine *machine, int32_t se
     int32_t node = s->active == NONE ? NONE : core_member(core, s->active)->node;
     if (stop_request_excuses(core, s)) /* This time is neither uptime nor an outage. */
         return (struct service_status){.node = node, .state = STATE_CRITICAL, .is_planned = true};
+    if (leaves_lost_node(core, s))
+        health = (struct health){.serving = SERVING_NO, .check = NONE};
     bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY ||
                    timeline_lease_ms(core, service) > 0;
     return (struct service_status){.node = node,
@@ -131,6 +158,22 @@ static struct service_status status_of(const struct machine *machine, int32_t se
                                    .failing_percent = health.failing_percent,
                                    .is_planned =
                                        matters && service_is_planned(machine, service, wall_ms)};
+}
+
+static struct timeline_event *append_status(struct machine *machine, uint64_t index,
+                                            int32_t service, int64_t wall_ms,
+                                            struct service_status status)
+{
+    struct timeline_event *event = append(&machine->timeline);
+    event->index = index;
+    event->wall_ms = wall_ms;
+    event->state = status.state;
+    event->failing_percent = status.failing_percent;
+    event->is_planned = status.is_planned;
+    text_copy(event->service, NAME_SIZE, service_name(core_service(machine->core, service)));
+    if (status.node != NONE)
+        text_copy(event->node, NAME_SIZE, core_node(machine->core, status.node)->name);
+    return event;
 }
 
 /* effects is NULL between entries, when only downtimes change. */
@@ -147,16 +190,38 @@ static void note_service(struct machine *machine, uint64_t index, int32_t servic
     if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned &&
         now.failing_percent == last->failing_percent)
         return;
+    bool is_loss = last->state != STATE_CRITICAL && now.state == STATE_CRITICAL;
     *last = now;
-    struct timeline_event *event = append(&machine->timeline);
-    event->index = index;
-    event->wall_ms = wall_ms;
-    event->state = now.state;
-    event->failing_percent = now.failing_percent;
-    event->is_planned = now.is_planned;
-    text_copy(event->service, NAME_SIZE, service_name(core_service(machine->core, service)));
-    if (now.node != NONE)
-        text_copy(event->node, NAME_SIZE, core_node(machine->core, now.node)->name);
+    append_status(machine, index, service, wall_ms, now)->age_ms =
+        is_loss ? find_loss_age_ms(machine->core, service) : 0;
+}
+
+/* Clients also meet a failure that ends before it causes a verdict. It is entered as a whole by the
+ * report that leaves it without a majority, so no state has to remember it. */
+static void note_blips(struct machine *machine, uint64_t index, const Ephor__Opinions *opinions)
+{
+    const struct core *core = machine->core;
+    if (core->rules < RULES_EVIDENCE || opinions->policy_index != core->policy_index ||
+        opinions->controller < 1 || opinions->controller > CONTROLLERS_MAX)
+        return;
+    for (size_t i = 0; i < opinions->n_changes; i++) {
+        const Ephor__OpinionChange *change = opinions->changes[i];
+        if (change->blip_ms <= change->age_ms || change->attempts > 0 ||
+            change->state != EPHOR__STATE__STATE_OK || change->check >= core->shape.checks ||
+            !health_has_bare_blip(core, (int32_t)change->check, opinions->controller))
+            continue;
+        int32_t member = core_check(core, (int32_t)change->check)->target;
+        int32_t service = core_member(core, member)->service;
+        int64_t wall_ms = machine->timeline.wall_ms;
+        struct service_status well = machine->timeline.statuses[service], down = well;
+        if (core_service(core, service)->active != member || well.state > STATE_WARNING ||
+            well.failing_percent > 0)
+            continue;
+        down.state = STATE_CRITICAL;
+        down.is_planned = service_is_planned(machine, service, wall_ms);
+        append_status(machine, index, service, wall_ms, down)->age_ms = change->blip_ms;
+        append_status(machine, index, service, wall_ms, well)->age_ms = change->age_ms;
+    }
 }
 
 static void note_services(struct machine *machine, uint64_t index, int64_t wall_ms,
@@ -292,6 +357,8 @@ void timeline_begin_entry(struct machine *machine, uint64_t index, uint64_t term
     if (machine->core != NULL)
         pass_time(machine, index, fact->wall_ms);
     machine->timeline.wall_ms = fact->wall_ms;
+    if (machine->core != NULL && fact->body_case == EPHOR__FACT__BODY_OPINIONS)
+        note_blips(machine, index, fact->opinions);
 }
 
 static bool is_about(const struct core *core, const struct check *check, int32_t service)

@@ -334,6 +334,25 @@ TEST(an_outage_counts_from_its_first_result_to_its_last)
     assert_everywhere("web", (struct expected){.down_ms = 23000, .outages = 1});
 }
 
+TEST(a_blip_counts_if_most_controllers_have_seen_it)
+{
+    Ephor__OpinionChange doubt = EPHOR__OPINION_CHANGE__INIT, end = EPHOR__OPINION_CHANGE__INIT;
+    struct check *check = core_check(play.feed.machine.core, WEB_ON_N1);
+    check->is_request = true;
+    pass(MINUTE_MS);
+    doubt.suspect = EPHOR__STATE__STATE_CRITICAL;
+    doubt.attempts = 1;
+    end.blip_ms = 3000;
+    end.age_ms = 1000;
+    agree(WEB_ON_N1, doubt);
+    ck_assert_int_eq(check->verdict, STATE_OK);
+    agree(WEB_ON_N1, end);
+    pass(MINUTE_MS);
+    agree(WEB_ON_N1, end);
+    pass(MINUTE_MS);
+    assert_everywhere("web", (struct expected){.down_ms = 2000, .outages = 1});
+}
+
 TEST(an_expiring_certificate_is_no_outage)
 {
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
@@ -521,6 +540,26 @@ static void work(void)
 {
     while (play_outcome(&play, RESULT_DONE))
         continue;
+}
+
+TEST(leaving_a_lost_node_is_an_outage, ALONE)
+{
+    const struct timeline *t = &play.feed.machine.timeline;
+    play.at_ms += MINUTE_MS;
+    play_reach(&play, "n1", false, "no answer");
+    int64_t lost_ms = now_ms();
+    uint32_t first = t->count;
+    for (int i = 0; i < 20; i++) {
+        play.at_ms += 1000;
+        play_opinion(&play, WEB_ON_N2, STATE_OK, "still fine");
+        work();
+    }
+    while (first < t->count && t->events[first].state != STATE_CRITICAL)
+        first++;
+    ck_assert_uint_lt(first, t->count);
+    ck_assert_int_lt(t->events[first].wall_ms - t->events[first].age_ms, lost_ms);
+    ck_assert_str_eq(t->events[t->count - 1].node, "n2");
+    ck_assert_int_ne(t->events[t->count - 1].state, STATE_CRITICAL);
 }
 
 /* The core does not date a move by this rule. */

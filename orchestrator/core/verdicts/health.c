@@ -67,6 +67,26 @@ static bool measures_serving(const struct core *core, const struct check *check)
            stands_for_clients(core, check);
 }
 
+static bool is_failing(const struct opinion *o)
+{
+    return o->is_known && (o->attempts > 0 ? o->suspect : o->state) == STATE_CRITICAL;
+}
+
+bool health_has_bare_blip(const struct core *core, int32_t i, uint32_t seat)
+{
+    const struct check *check = core_check(core, i);
+    uint32_t known = 0, failing = 0;
+    if (check->scope != SCOPE_MEMBER || check_vote(check) == STATE_CRITICAL ||
+        !asks_like_a_client(check) || !measures_serving(core, check) ||
+        !is_failing(core_opinion(core, check, seat)))
+        return false;
+    for (uint32_t other = 1; other <= CONTROLLERS_MAX; other++) {
+        known += core_opinion(core, check, other)->is_known;
+        failing += is_failing(core_opinion(core, check, other));
+    }
+    return failing > 1 && failing == known / 2 + 1;
+}
+
 /* The checks of a target mostly see the same failures, so their shares are not added up. */
 static struct health find_largest_share(const struct core *core, int32_t first, struct health found)
 {

@@ -37,6 +37,10 @@ static inline enum state health_state(struct health health, enum state verdict)
     return health.serving == SERVING_PARTLY && verdict == STATE_OK ? STATE_WARNING : verdict;
 }
 
+/* Do just enough controllers see this check fail for a majority, including this one, although it
+ * has not failed for long enough to count? Only a check that speaks for clients can. */
+bool health_has_bare_blip(const struct core *core, int32_t check, uint32_t seat);
+
 /* Returns a check which shows that clients cannot use this address, or NONE. */
 int32_t health_find_failed_vip_check(const struct core *core, const struct vip *vip);
 
