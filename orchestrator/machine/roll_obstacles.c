@@ -405,14 +405,16 @@ static bool has_failed_check(const struct core *core, int32_t first, int64_t sin
     return false;
 }
 
-/* A standby of run = active does not run. Nor is a service that stayed restarted during the
- * maintenance: it is verified afterwards. */
+/* A standby of run = active does not run. Nor is a service that stayed, or a clone that its node
+ * does not start, brought up during the maintenance: it is verified afterwards. */
 static bool should_run(const struct core *core, int32_t member)
 {
     const struct service *s = service_of(core, member);
-    bool stays =
-        s->active == member && core_node(core, core_member(core, member)->node)->in_maintenance;
-    return !stays && (s->run == RUN_EVERYWHERE || s->active == member);
+    bool is_unstarted =
+        core->rules >= RULES_PLANNER && s->is_clone && ledger_is_unstarted(core, member);
+    bool waits =
+        (s->active == member || is_unstarted) && core_node_of(core, member)->in_maintenance;
+    return !waits && (s->run == RUN_EVERYWHERE || s->active == member);
 }
 
 static bool is_member_down(const struct core *core, int32_t member, char why[LINE_SIZE])

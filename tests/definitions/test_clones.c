@@ -1,4 +1,5 @@
 /* Clones that require other services. */
+#include "orchestrator/machine/roll_obstacles.h"
 #include "tests/definitions/cluster.h"
 
 #define MOUNT(id) SERVICE("mount", ON_2 CLONE(id))
@@ -681,4 +682,91 @@ TEST(only_the_last_instance_above_an_outage_is_fenced, .rows = COUNT_OF(failed_s
     else
         cluster_ask(EPHOR__VERB__FAILOVER, "db", "n2");
     ck_assert_str_eq(cluster_run(9000), failed_stops[_i].commands);
+}
+
+TEST(a_failed_start_ends_the_renewal_before_the_checks_notice)
+{
+    cluster_start(MOUNT(1));
+    cluster_set_interval(5000);
+    cluster_set_fault("start mount#2", FAULT_FAILS);
+    cluster_apply(MOUNT(2));
+    ck_assert_str_eq(cluster_run(4000), "stop mount n2, start mount#2 n2, ");
+}
+
+#define DISK(id) SERVICE("disk", ON_3 AGENT(id) "promotable = true; ")
+
+TEST(a_renewed_primary_is_promoted_at_once_next_to_a_lost_instance)
+{
+    cluster_start(DISK(1));
+    cluster_set_interval(100000);
+    cluster_cut_ssh("n3", true);
+    cluster_apply(DISK(2));
+    for (int i = 0; i < 200 && strstr(cluster_run(500), "demote") == NULL; i++)
+        continue;
+    ck_assert_str_eq(cluster_run(3000), "stop disk n1, start disk#2 n1, promote disk#2 n1, ");
+}
+
+#define FRONT(settings) SERVICE("web", ON_2 CLONE(1) "vips = [ \"front\" ]; " settings)
+
+TEST(an_address_leaves_a_restart_that_hangs, .rows = 2)
+{
+    cluster_start(_i ? FRONT("active = \"all\"; ") : FRONT(""));
+    int32_t holder = core_vip(cluster.machine.core, 0)->holder;
+    cluster_set_fault("restart web", FAULT_HANGS);
+    cluster_crash("web", holder == 0 ? "n1" : "n2");
+    cluster_run(3000);
+    ck_assert_int_eq(core_vip(cluster.machine.core, 0)->holder, holder);
+    cluster_run(5000);
+    ck_assert_int_eq(core_vip(cluster.machine.core, 0)->holder, 1 - holder);
+}
+
+TEST(the_first_promotion_waits_for_the_preferred_node)
+{
+    cluster_open(MOUNT(1) PROMOTABLE(1));
+    cluster_set_fault("start mount n1", FAULT_HANGS);
+    cluster_run(6000);
+    cluster_set_fault("", FAULT_NONE);
+    cluster_run(20000);
+    EXPECT_RUNNING("db* n1, db n2, mount n1, mount n2, ");
+}
+
+TEST(after_waits_for_a_stack_on_clones)
+{
+    cluster_open(MOUNT(1) PROMOTABLE(1) SERVICE("batch", ON_2 AGENT(1) REQUIRES("db"))
+                     SERVICE("report", ON_2 AGENT(1) "after = [ \"batch\" ]; "));
+    const char *commands = cluster_run(30000), *batch = strstr(commands, "start batch");
+    ck_assert_ptr_nonnull(batch);
+    ck_assert_ptr_nonnull(strstr(batch, "start report"));
+}
+
+TEST(a_dependant_gives_up_the_last_node_of_what_it_requires)
+{
+    cluster_start(SERVICE("db", ON_2 AGENT(1)) SERVICE(
+        "batch",
+        "members = ( { node = \"n2\"; priority = 2; }, { node = \"n3\"; priority = 1; } ); "
+        "apart = [ \"db\" ]; " AGENT(1) REQUIRES("db")));
+    cluster_add_fence_devices();
+    cluster_power_off("n1");
+    cluster_run(45000);
+    EXPECT_RUNNING("batch n3, db n2, ");
+}
+
+TEST(a_roll_leaves_the_start_of_a_clone_for_the_end_of_its_maintenance)
+{
+    Ephor__RollCluster controllers = EPHOR__ROLL_CLUSTER__INIT;
+    Ephor__RollNode entry = EPHOR__ROLL_NODE__INIT;
+    char why[LINE_SIZE];
+    cluster_start(MOUNT(1));
+    cluster_ask(EPHOR__VERB__MAINTENANCE_ON, "", "n2");
+    entry.owns_maintenance = true;
+    entry.began_ms = cluster.at_ms;
+    cluster_power_off("n2");
+    cluster_run(5000);
+    cluster_power_on("n2");
+    EXPECT("");
+    const struct roll_view view = {.cluster = &controllers, .core = cluster.machine.core};
+    ck_assert_msg(!roll_is_unhealthy(&view, &entry, 1, why), "%s", why);
+    cluster_ask(EPHOR__VERB__MAINTENANCE_OFF, "", "n2");
+    ck_assert(roll_is_unhealthy(&view, &entry, 1, why));
+    EXPECT("start mount n2, ");
 }

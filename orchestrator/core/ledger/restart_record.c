@@ -295,12 +295,18 @@ bool restart_is_open(const struct member *m)
     return m->step == STEP_CLEARING || m->step == STEP_RESTARTING || m->step == STEP_CONFIRMING;
 }
 
-/* No dependant starts on the old verdict of a member whose restart has not succeeded. */
+/* Dependants start on the verdict of its members, or its other instances stop on it. */
+static bool is_relied_on(const struct service *s)
+{
+    return s->has_users || s->is_clone;
+}
+
+/* Nothing goes by the old verdict of a member whose restart has not succeeded. */
 static void begin_confirm(struct core *core, struct member *m, bool has_succeeded)
 {
     const struct service *s = core_service(core, m->service);
     restart_set_step(core, m, STEP_CONFIRMING, service_settings(s)->restart_grace_ms);
-    if (!has_succeeded && s->has_users)
+    if (!has_succeeded && is_relied_on(s))
         core_change_member(core, m)->is_restart_doubtful = true;
 }
 
@@ -427,7 +433,7 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
     struct member *m = core_member(core, member);
     enum order_result result = f->outcome.result;
     bool needs_results = result == RESULT_FAILED && m->verdict != STATE_CRITICAL &&
-                         core_service(core, m->service)->has_users;
+                         is_relied_on(core_service(core, m->service));
     /* A command that has used up its time may have left a slow start behind. */
     bool has_timed_out = core->at_ms >= m->wake_ms - ORDER_SLACK_MS;
     note_end_of_command(core, m,

@@ -88,6 +88,11 @@ static bool is_halted(struct address *a)
         _("stops its instance"));
 }
 
+static bool starts_slowly(struct address *a)
+{
+    return because(a, reasons_starts_slowly(a->core, a->member, a->d), _("takes long to start it"));
+}
+
 static bool is_unannounced(struct address *a)
 {
     const char *fault = bgp_vip_fault(a->core, a->vip);
@@ -138,6 +143,7 @@ static const struct address_reason {
     {RULE_DRAIN, HOLDS_OF_CHOICE | HOLD_MINIMUM, is_drained},
     {RULE_OUT_OF_REACH, HOLDS_OF_ANY, is_lost},
     {RULE_DEPENDENCY, HOLD_PAUSE | HOLD_OLD_NODE | HOLD_ROUTE, is_halted},
+    {RULE_MOVE, HOLDS_OF_BLAME, starts_slowly},
     {RULE_UNANNOUNCED, HOLDS_OF_BLAME, is_unannounced},
     {RULE_ADDRESS_CHECK, HOLDS_OF_BLAME, fails_address_check},
     {RULE_BETTER_MEMBER, HOLDS_OF_BLAME, has_better_member},

@@ -5,6 +5,8 @@
 
 #include "orchestrator/core/ledger/steps.h"
 
+enum { QUICK_START_MS = 4000 }; /* Addresses wait so long for a start if another member works. */
+
 /* These are for a service without an open goal, and for one with it. */
 enum action plan_goal(const struct core *core, int32_t service, struct rule_trace *trace,
                       struct decision *d);

@@ -106,4 +106,8 @@ enum { RETRY_FOR_OTHERS_MS = 60000 };
 /* Returns when the failed stop of its active member may be tried again. */
 int64_t order_retry_ms(const struct core *core, const struct service *s);
 
+/* Is this instance of a clone being started, or only waiting for what is being started beneath it?
+ */
+bool order_awaits_launch(const struct core *core, int32_t member);
+
 #endif

@@ -98,7 +98,7 @@ bool reason_has_no_place(struct look *l)
         const struct member *m = core_member(l->core, i);
         const struct node *node = core_node(l->core, m->node);
         bool is_pending =
-            !m->is_known || (l->s->is_clone && ledger_is_busy(m) && m->rule == RULE_ORDERED) ||
+            !m->is_known || order_awaits_launch(l->core, i) ||
             (verdict_needs_reach(l->core, l->s) && node_standing(node) == STANDING_SILENT);
         if (!is_pending || (best != NONE && m->priority <= core_member(l->core, best)->priority))
             continue;

@@ -10,8 +10,6 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/decide.h"
 
-enum { QUICK_START_MS = 4000 };
-
 /* The restart of a standby brings up nothing that needs other services. */
 static struct missing find_missing(const struct core *core, int32_t member, struct decision *d)
 {
@@ -114,12 +112,14 @@ static enum action begin_command(const struct core *core, int32_t member, struct
     return order_find_user_of(core, member) != NONE ? ACTION_NONE : ACTION_RESTART;
 }
 
-/* The other instances follow only after the checks have had time to judge the new definition. */
+/* The other instances follow only after the checks have had time to judge the new definition. One
+ * that is to be promoted comes last, and its clients wait for it. */
 static bool is_first_of_definition(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (ledger_is_outdated(core, i) && !ledger_is_outdated(core, member))
+        if (ledger_is_outdated(core, i) && !ledger_is_outdated(core, member) &&
+            !(ledger_is_moving(s) && ledger_goal(s).member == member))
             return true;
     return false;
 }
@@ -140,6 +140,8 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
         return ACTION_END_CURED;
     if (is_late)
         return end(d, "the restart did not help");
+    if (m->verdict == STATE_CRITICAL && ledger_instance_of(core, member)->is_restart_failed)
+        return end(d, "");
     int64_t slow_ms = ledger_instance_of(core, member)->restarted_ms + QUICK_START_MS;
     if (core->at_ms < slow_ms)
         rule_wake(d, slow_ms);

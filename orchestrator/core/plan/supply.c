@@ -254,6 +254,26 @@ static bool is_about_to_restart(const struct core *core, int32_t member)
     return core_member_more(core, m)->tries == 0 && (d.acts || d.rule == RULE_STALE);
 }
 
+static bool is_about_to_start(const struct core *core, int32_t service);
+
+bool order_awaits_launch(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    struct decision unused = {.wake_ms = NEVER_MS};
+    if (!s->is_clone || s->is_observed || s->is_stopped || ledger_is_busy(m))
+        return s->is_clone && ledger_is_busy(m) && m->rule == RULE_ORDERED;
+    if ((!ledger_instance_of(core, member)->is_halted && !ledger_is_unstarted(core, member)) ||
+        node_standing(core_node(core, m->node)) != STANDING_USABLE ||
+        pause_of(core, m->service) != NULL)
+        return false;
+    struct missing missing = order_find_missing(core, m->service, m->node, &unused);
+    if (missing.service == NONE || missing.is_coming)
+        return true;
+    int32_t local = need_of(core, m->service, missing.service, m->node);
+    return local >= 0 ? order_awaits_launch(core, local) : is_about_to_start(core, missing.service);
+}
+
 /* `after` is only a preference, so nothing waits for a service that is stuck. */
 static bool is_about_to_start(const struct core *core, int32_t service)
 {
@@ -265,15 +285,17 @@ static bool is_about_to_start(const struct core *core, int32_t service)
         return fence_awaited(core, service) == NONE;
     if (s->active != NONE)
         return s->rule != RULE_STOP_FAILED && is_about_to_restart(core, s->active);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (order_awaits_launch(core, i) && (!s->is_spread || !dependency_is_up(core, service)))
+            return true;
     if (s->is_spread || (missing.service != NONE && !missing.is_coming &&
                          !is_about_to_start(core, missing.service)))
         return false;
     if (head != service)
         return can_follow(core, service) || is_about_to_start(core, head);
-    int32_t best = fit_best(core, service, NONE);
-    return best != NONE &&
-           (s->rule == RULE_NONE || s->rule == RULE_WAITING || s->rule == RULE_BUSY ||
-            s->rule == RULE_ORDERED || s->rule == RULE_NOT_GATHERED);
+    return s->rule == RULE_NONE || s->rule == RULE_WAITING || s->rule == RULE_NOT_GATHERED ||
+           ((s->rule == RULE_BUSY || s->rule == RULE_ORDERED) &&
+            fit_best(core, service, NONE) != NONE);
 }
 
 int32_t order_find_earlier(const struct core *core, int32_t service)

@@ -22,6 +22,7 @@
 #include "orchestrator/core/rules/rule_trace.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/probation.h"
@@ -310,7 +311,26 @@ static bool is_found(const struct core *core, int32_t member)
            (probe_of(core, member)->instance == INSTANCE_FOUND || already_leads(core, member));
 }
 
-bool fit_has_room(const struct core *core, int32_t member, char *reason)
+static bool has_room(const struct core *core, int32_t member, bool may_displace, char *reason);
+
+/* A dependant stops anyway while this service is down, so it gives up the last node for it. */
+static bool gives_way(const struct core *core, int32_t other, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    if (core->rules < RULES_PLANNER || !service_has_stop(core_service(core, other)) ||
+        core_service(core, other)->is_clone || pause_of(core, other) != NULL ||
+        tie_walk_find_first(core, other, service) == NONE ||
+        (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL &&
+         !node_is_unreachable(core_node_of(core, s->active))))
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (i != s->active && stands_alone(core, i, NULL) && has_room(core, i, false, NULL))
+            return false;
+    return true;
+}
+
+static bool has_room(const struct core *core, int32_t member, bool may_displace, char *reason)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
@@ -325,6 +345,9 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
                                      (is_found(core, i) && !is_found(core, member) &&
                                       dependency_is_apart(core, m->service, other))))
             continue;
+        if (may_displace && dependency_is_apart(core, m->service, other) &&
+            gives_way(core, other, member))
+            continue;
         if (dependency_is_apart(core, m->service, other))
             return refuse(reason, "it must be apart from %s, which is active on %s",
                           name_of(core, other), node->name);
@@ -333,6 +356,11 @@ bool fit_has_room(const struct core *core, int32_t member, char *reason)
     if (node->capacity == 0 || others + size_of_set(core, head) <= node->capacity)
         return true;
     return refuse(reason, "%s is full: %u of %u services", node->name, others, node->capacity);
+}
+
+bool fit_has_room(const struct core *core, int32_t member, char *reason)
+{
+    return has_room(core, member, true, reason);
 }
 
 /* Nothing has tried to run this follower, or it lacks a service that it requires. Its checks
