@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/election.h"
@@ -396,9 +397,14 @@ void diagnose_member(const struct core *core, int32_t i, struct diagnosis *diagn
 
 typedef int64_t fallen_fn(const struct core *core, int32_t i); /* since when; NEVER_MS: it is not */
 
+/* A service that is down with what it requires is no further failure. */
 static int64_t service_fallen_ms(const struct core *core, int32_t i)
 {
     const struct service *s = core_service(core, i);
+    for (int32_t base = NONE; core->rules >= RULES_PLANNER &&
+                              (base = dependency_next(core, i, DEPENDENCY_REQUIRES, base)) != NONE;)
+        if (core_service(core, base)->verdict == STATE_CRITICAL)
+            return NEVER_MS;
     return health_of_service(core, i).serving == SERVING_NO ? s->state_since_ms : NEVER_MS;
 }
 

@@ -98,7 +98,7 @@ static struct names list_dependants(const struct core *core, int32_t service)
     struct tie_walk walk;
     bool is_needed = false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        is_needed |= order_is_needed(core, i);
+        is_needed |= ledger_is_outdated(core, i) && order_is_needed(core, i);
     tie_walk_begin(&walk, core, service, WALK_UP);
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
         if (has_instance(core, i) && pause_of(core, i) == NULL &&

@@ -51,7 +51,7 @@ struct connectivity_around {
     bool has_checkers;                     /* all of them are there */
     uint32_t peers, peers_up;              /* other controllers, and the links to them */
     const struct lone_leader *lone_leader; /* NULL: it is none */
-    /* The silence of a node that has left its source is expected. This may be NULL. */
+    /* The silence of a node that is off, or has left its source, is expected. This may be NULL. */
     bool (*is_absent)(const void *data, uint32_t node);
     /* Is the node discovered and only monitored, as pods are? This may be NULL. */
     bool (*is_only_listed)(const void *data, uint32_t node);

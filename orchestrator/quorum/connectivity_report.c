@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/connectivity_report.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/machine/controller_hosts.h"
@@ -65,7 +66,9 @@ static bool describe_lone_leader(struct quorum *q, struct lone_leader *leader)
 static bool is_absent(const void *data, uint32_t node)
 {
     const struct machine *machine = data;
-    return node < machine->policy->n_nodes && discovery_absence(machine, (int32_t)node) != NULL;
+    return node < machine->policy->n_nodes &&
+           (discovery_absence(machine, (int32_t)node) != NULL ||
+            node_is_off(core_node(machine->core, (int32_t)node)));
 }
 
 static bool is_only_listed(const void *data, uint32_t node)

@@ -127,8 +127,10 @@ static bool carry_out(const struct order *order)
     if (order->kind == ORDER_FENCE) {
         text_format(text, sizeof(text), "fence n%d, ", order->node + 1);
         append(world.record, text);
-        cluster_crash(NULL, core_node(core, order->node)->name);
-        world.is_off[order->node] = true;
+        fault = text_starts_with(text, world.faulty) ? world.fault : FAULT_NONE;
+        if (fault == FAULT_NONE)
+            cluster_crash(NULL, core_node(core, order->node)->name);
+        world.is_off[order->node] |= fault == FAULT_NONE;
     } else if (world.is_off[order->node] || world.lacks_ssh[order->node] ||
                (order->kind == ORDER_HOLD && !order->acquire))
         return false;

@@ -1,4 +1,5 @@
 /* An instance is stopped with the definition that started it. */
+#include "orchestrator/diagnosis/diagnose.h"
 #include "orchestrator/machine/adoption.h"
 #include "tests/definitions/cluster.h"
 
@@ -231,4 +232,53 @@ TEST(a_renamed_service_keeps_its_address_and_its_node, .rows = 2)
     ck_assert_int_eq(vip->phase, VIP_HELD);
     ck_assert_int_eq(vip->holder, 1);
     ck_assert_int_eq(vip->since_ms, held_ms);
+}
+
+/* ---------------------------------------------------------------- what Ephor says */
+
+static const char *why(const char *service)
+{
+    static struct explanation lines[EXPLANATIONS_MAX];
+    const struct core *core = cluster.machine.core;
+    return lines[core_explain(core, core_find_service(core, service), lines) - 1].text;
+}
+
+TEST(why_names_a_failed_fence_and_the_way_out)
+{
+    cluster_start(FILES(AGENT(1)));
+    cluster_add_fence_devices();
+    cluster_set_fault("fence", FAULT_FAILS);
+    cluster_cut("n1", true);
+    ck_assert_str_eq(cluster_run(10000), "fence n1, ");
+    ck_assert_ptr_nonnull(strstr(why("files"), "'ephorctl fence n1 --done'"));
+}
+
+TEST(a_follower_does_not_offer_a_failback_of_its_own)
+{
+    cluster_start(FILES(AGENT(1)) WEB);
+    cluster_ask(EPHOR__VERB__FAILOVER, "files", "n2");
+    cluster_run(45000);
+    ck_assert_ptr_nonnull(strstr(why("files"), "higher priority"));
+    ck_assert_str_eq(why("web"), "n2 is ok");
+}
+
+#define DISK(id) SERVICE("files", ON_2 AGENT(id) "promotable = true; ")
+
+TEST(the_restart_of_a_standby_announces_no_dependants)
+{
+    cluster_start(DISK(1) WEB);
+    cluster_apply(DISK(2) WEB);
+    ck_assert_str_eq(cluster_run(1000), "stop files n2, start files#2 n2, ");
+    ck_assert_str_eq(cluster_apply(DISK(1) WEB),
+                     "files will be restarted with its new definition on n2\n");
+}
+
+TEST(a_stack_that_is_down_is_no_widespread_failure)
+{
+    struct diagnosis diagnosis;
+    cluster_start(FILES(AGENT(1)) WEB SERVICE("cron", ON_2 AGENT(1) REQUIRES("web")));
+    cluster_power_off("n1");
+    cluster_run(5000);
+    diagnose_all(cluster.machine.core, &diagnosis);
+    ck_assert_int_eq(diagnosis.kind, DIAGNOSIS_NONE);
 }

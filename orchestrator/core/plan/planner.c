@@ -42,9 +42,9 @@ void plan_decide(const struct core *core, int32_t service, struct rule_trace *tr
     *d = undecided;
     if (cutover_decides(core, service, trace, d) || data_hold_decides(core, service, trace, d))
         return;
-    if (fenced != NONE)
+    if (fenced != NONE && !fence_explain_failure(core, fenced, trace, d))
         fence_decide(core, fenced, trace, d);
-    else
+    if (fenced == NONE)
         plan_service(core, service, trace, d, &vip);
     /* The steps of a node or an address have another subject. */
     d->acts &= fenced == NONE && !core_service(core, service)->is_spread;

@@ -155,9 +155,9 @@ bool reasons_starts_slowly(const struct core *core, int32_t member, struct decis
     const struct service *s = core_service(core, m->service);
     enum command_kind kind = ledger_running(m);
     if ((kind != COMMAND_RESTART && (kind != COMMAND_CONFIRM || !s->is_spread)) ||
-        m->verdict != STATE_CRITICAL || s->vips == NONE || activity_moves_by_command(s) ||
-        s->has_followers || dependency_head(core, m->service) != m->service ||
-        settings_fix_tries(service_settings(s)))
+        m->rule == RULE_OPERATOR || m->verdict != STATE_CRITICAL || s->vips == NONE ||
+        activity_moves_by_command(s) || s->has_followers ||
+        dependency_head(core, m->service) != m->service || settings_fix_tries(service_settings(s)))
         return false;
     int32_t heir = fit_best(core, m->service, member);
     if (heir == NONE || !fit_is_ready(core, heir) || site_is_other(core, heir))
@@ -394,7 +394,7 @@ static bool stays(struct look *l)
         rule_decide(l->d, l->trace, RULE_HEALTHY, "check %s fails on %s, but has failover = false",
                     core_check_name(l->core, core_check(l->core, health.check)),
                     look_node(l)->name);
-    else if (better != NONE)
+    else if (better != NONE && l->head == l->s)
         rule_decide(l->d, l->trace, RULE_FAILBACK_MANUAL,
                     "%s has the higher priority and is fit; failback is manual",
                     core_node_of(l->core, better)->name);

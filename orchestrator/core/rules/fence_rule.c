@@ -382,6 +382,18 @@ void fence_decide(const struct core *core, int32_t i, struct rule_trace *trace, 
     d->acts = true;
 }
 
+bool fence_explain_failure(const struct core *core, int32_t i, struct rule_trace *trace,
+                           struct decision *d)
+{
+    const struct node *node = core_node(core, i);
+    if (node->fence == FENCE_FAILED)
+        rule_decide(d, trace, RULE_FENCE,
+                    "%s could not be switched off (%s), and Ephor tries again; if it is off, run "
+                    "'ephorctl fence %s --done'",
+                    node->name, node->fence_text, node->name);
+    return node->fence == FENCE_FAILED;
+}
+
 bool fence_may_be_wanted(const struct core *core)
 {
     for (int32_t i = 0; i < core_vip_count(core); i++)

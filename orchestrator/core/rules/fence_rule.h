@@ -49,4 +49,8 @@ static inline bool fence_is_paid(const struct node *node)
 /* Returns when the budget allows the power-off of this node. */
 int64_t fence_affordable_ms(const struct core *core, const struct node *node);
 
+/* Returns whether its devices have failed and wait for their next try, which the decision says. */
+bool fence_explain_failure(const struct core *core, int32_t node, struct rule_trace *trace,
+                           struct decision *d);
+
 #endif

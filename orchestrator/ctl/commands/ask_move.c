@@ -96,6 +96,8 @@ static const char *find_stage(const json_t *service)
         return "moving the rest of its group";
     if (is_over && strcmp(json_text(service, "group"), "incomplete") == 0)
         return NULL;
+    if (is_over && json_flag(service, "dependants_busy"))
+        return "starting its dependants";
     return strcmp(phase, "steady") != 0 || may_move_back(service) ? phase : NULL;
 }
 

@@ -2,8 +2,10 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/core/addresses/cutover.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/status/list_fields.h"
 #include "orchestrator/status/view/stops.h"
 
@@ -42,6 +44,18 @@ static const char *judge_group(const struct core *core, int32_t head)
     return is_complete ? "complete" : "incomplete";
 }
 
+static bool has_returning_dependant(const struct core *core, int32_t head)
+{
+    struct tie_walk walk;
+    for (int32_t own = head; own != NONE; own = dependency_next_of_group(core, head, own)) {
+        tie_walk_begin(&walk, core, own, WALK_UP);
+        for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+            if (activity_is_open(core, core_service(core, i)))
+                return true;
+    }
+    return false;
+}
+
 void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
 {
     const struct service *s = core_service(view->core, service);
@@ -58,6 +72,8 @@ void api_write_mode(struct jsonw *w, const struct view *view, int32_t service)
         jsonw_text(w, "together", service_name(core_service(view->core, head)));
     if (core_service(view->core, head)->has_followers)
         jsonw_text(w, "group", judge_group(view->core, head));
+    if (s->is_tied && has_returning_dependant(view->core, head))
+        jsonw_bool(w, "dependants_busy", true);
 }
 
 void api_write_stop(struct jsonw *w, const struct view *view, int32_t service)

@@ -314,7 +314,9 @@ static int32_t find_moved(const struct view *view, const struct problem *problem
         if (i == NONE || i == except || (!is_of_node && i != f->about.service))
             continue;
         const struct service *s = core_service(view->core, i);
-        if (!s->is_spread && s->active != NONE && judge_service(view, i) == IS_UP &&
+        bool has_no_place = s->is_clone && s->has_users && s->vips == NONE && !s->can_promote;
+        if (!s->is_spread && !has_no_place && s->active != NONE &&
+            judge_service(view, i) == IS_UP &&
             strcmp(move->to, core_node_of(view->core, s->active)->name) == 0)
             return i;
     }
