@@ -339,7 +339,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     bool is_restart_failed; /* That command has reported a failure. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
-    bool owes_halt;         /* Ephor would have stopped it, but could not reach its node. */
+    bool owes_halt;         /* What it requires was stopped, but it could not be. */
     bool was_launched;      /* Ephor has ordered its start since the boot. */
     bool is_declared;       /* A person has said that it is stopped. */
 };

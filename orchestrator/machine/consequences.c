@@ -192,6 +192,26 @@ static void report_stop(struct survey *v)
     report_text(v, CONSEQUENCE_STOP);
 }
 
+static void report_new_group(struct survey *v)
+{
+    const struct service *is = core_service(v->fresh, v->is);
+    int32_t head = dependency_head(v->fresh, v->is), place = order_place_of_group(v->fresh, v->is);
+    int32_t old_head = dependency_head(v->old, v->was);
+    if (is->is_observed || head == v->is || is->active == NONE || place == NONE ||
+        place == is->active ||
+        core_find_same(v->fresh, v->old, NOUN_SERVICE, old_head, head) == head)
+        return;
+    struct names users = {.count = 0};
+    struct tie_walk walk;
+    tie_walk_begin(&walk, v->fresh, v->is, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+        names_add_one(&users, service_name(core_service(v->fresh, i)));
+    text_format(v->text, sizeof(v->text), "will move to %s, where %s is%s%s",
+                core_node_of(v->fresh, place)->name, service_name(core_service(v->fresh, head)),
+                users.count > 0 ? "; this also restarts " : "", names_end(&users));
+    report_text(v, CONSEQUENCE_RESTART);
+}
+
 void consequences_list(const struct core *old, const struct core *fresh, const uint8_t *fates,
                        consequence_fn *report, void *data)
 {
@@ -205,6 +225,7 @@ void consequences_list(const struct core *old, const struct core *fresh, const u
         if (v.is == NONE)
             continue;
         report_definition(&v);
+        report_new_group(&v);
         report_stop(&v);
     }
 }

@@ -770,3 +770,16 @@ TEST(a_roll_leaves_the_start_of_a_clone_for_the_end_of_its_maintenance)
     ck_assert(roll_is_unhealthy(&view, &entry, 1, why));
     EXPECT("start mount n2, ");
 }
+
+TEST(an_instance_whose_stop_failed_in_a_failover_is_restarted_before_it_is_used)
+{
+    cluster_start(SERVICE("nfs", ON_2 AGENT(1)) SERVICE("mount", ON_3 CLONE(1) REQUIRES("nfs"))
+                      SERVICE("web", ON_3 CLONE(1) REQUIRES("mount")));
+    cluster_add_fence_devices();
+    cluster_set_fault("stop mount n3", FAULT_FAILS);
+    cluster_power_off("n1");
+    cluster_run(30000);
+    EXPECT_RUNNING("mount n2, mount n3, nfs n2, web n2, ");
+    cluster_set_fault("", FAULT_NONE);
+    ck_assert_str_eq(cluster_run(120000), "stop mount n3, start mount n3, start web n3, ");
+}

@@ -282,3 +282,29 @@ TEST(a_stack_that_is_down_is_no_widespread_failure)
     diagnose_all(cluster.machine.core, &diagnosis);
     ck_assert_int_eq(diagnosis.kind, DIAGNOSIS_NONE);
 }
+
+TEST(a_new_group_announces_its_move)
+{
+    cluster_start(FILES(AGENT(1)) SERVICE("web", ON_2 AGENT(1)));
+    cluster_ask(EPHOR__VERB__FAILOVER, "web", "n2");
+    cluster_run(45000);
+    ck_assert_str_eq(cluster_apply(FILES(AGENT(1)) WEB), "web will move to n1, where files is\n");
+}
+
+TEST(a_clone_that_is_down_names_what_it_lacks)
+{
+    cluster_open(FILES(AGENT(1))
+                     SERVICE("web", ON_2 CLONE(1) "active = \"all\"; " REQUIRES("files")));
+    cluster_set_fault("start files", FAULT_FAILS);
+    cluster_run(20000);
+    ck_assert_msg(strstr(why("web"), "files") != NULL, "%s", why("web"));
+}
+
+TEST(after_also_holds_if_the_later_service_is_found_dead_first)
+{
+    cluster_start(FILES(AGENT(1)) SERVICE("cron", ON_2 AGENT(1) "after = [ \"files\" ]; "));
+    cluster_crash("cron", "n1");
+    cluster_run(1000);
+    cluster_crash("files", "n1");
+    EXPECT("restart files n1, restart cron n1, ");
+}

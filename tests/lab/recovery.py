@@ -417,10 +417,28 @@ def noting_service(name, ties=""):
             f'checks = [ "runs" ]; run = "active"; {commands} {ties} }};\n')
 
 
-@scenario(tier="slow", controllers=3, settle=False, seconds=30, edits=(
+DB_AND_APP = (
     ("services : {", "services : {" + noting_service("db") + noting_service("app", 'requires = [ "db" ];')),
     ('    ping : {', '    runs : { command = [ "/usr/bin/test", "-e", "/run/node/$SERVICE$.runs" ]; via = "ssh";\n'
-                     '             exit_status = "script"; interval = "1s"; };\n    ping : {')))
+                     '             exit_status = "script"; interval = "1s"; };\n    ping : {'))
+
+
+@scenario(tier="slow", settle=False, seconds=10, edits=DB_AND_APP)
+def a_switchover_waits_for_the_dependants(lab):
+    """The check of the dependant passes only a while after its start."""
+    def is_up(name):
+        service = next(s for s in lab.status()["services"] if s["name"] == name)
+        return service["phase"] == "steady" and service["active"]
+
+    write_script(lab, "note", 'cd /run/node\n'
+                 'case $1 in stop) rm -f $2.runs ;; *) (sleep 1; touch $2.runs) >/dev/null 2>&1 & esac')
+    lab.start()
+    wait_for("both run", lambda: is_up("db") and is_up("app"), 60)
+    lab.ctl("switchover", "db", "--to", "n2", "--yes")
+    claim(is_up("app"), "the command has ended before app ran again")
+
+
+@scenario(tier="slow", controllers=3, settle=False, seconds=30, edits=DB_AND_APP)
 def a_restart_stops_what_requires_it_first(lab):
     """The leader is lost during the first stop. A requested restart matches its forecast, even in a pause."""
     cycle = ["stop app", "restart db", "start app"]

@@ -214,4 +214,11 @@ const char *ledger_move_help(const struct service *s);
 const char *ledger_member_name(const struct member *m);
 const char *ledger_member_help(const struct member *m);
 
+/* Has this instance of a clone outlasted what it requires, because its stop has failed? */
+static inline bool ledger_is_stale(const struct core *core, int32_t member)
+{
+    const struct member_instance *instance = ledger_instance_of(core, member);
+    return instance->owes_halt && instance->failed_halts > 0;
+}
+
 #endif

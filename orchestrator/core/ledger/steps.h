@@ -60,7 +60,7 @@ enum action {
     ACTION_HALT, /* These two stop and start an instance of a clone. */
     ACTION_LAUNCH,
     ACTION_STOP_STRAY, /* It may be active next to the goal; see unconfirmed_stop.h. */
-    ACTION_DEFER_HALT, /* It is stopped when its node can be reached again. */
+    ACTION_DEFER_HALT, /* It is stopped as soon as that is possible. */
     ACTION_COUNT,
 };
 

@@ -252,7 +252,14 @@ static void explain_rest(const struct core *core, const struct service *s, struc
     char size[LINE_SIZE];
     if (address_check_holds(core, s, trace, d) || probation_holds(core, s, trace, d))
         return;
-    if (pool_of(core, s)->is_pool)
+    int32_t missing = NONE;
+    if (s->is_clone && s->member_count > 0 && dependency_count_working(core, s) == 0) {
+        const struct member *first = core_member(core, s->member_first);
+        missing = order_find_missing(core, first->service, first->node, d).service;
+    }
+    if (missing != NONE)
+        order_explain_missing(core, missing, RULE_ORDERED, trace, d);
+    else if (pool_of(core, s)->is_pool)
         rule_decide(d, trace, RULE_HEALTHY, "%s",
                     trace == NULL ? "" : pool_describe(core, s, size));
     else

@@ -101,7 +101,7 @@ static bool has_reason(const struct core *core, int32_t member, struct decision 
                     service_name(core_service(core, going.service)),
                     going.is_gone ? _("has no active member") : _("is being stopped"));
     else if (ledger_instance_of(core, member)->owes_halt && !ledger_is_unstarted(core, member))
-        rule_decide(d, NULL, RULE_ORDERED, "what it requires was stopped while it was unreachable");
+        rule_decide(d, NULL, RULE_ORDERED, "it has missed the stop of what it requires");
     else if (ledger_is_outdated(core, member) &&
              (ledger_is_busy(m) || plan_may_renew(core, member, d)))
         rule_decide(d, NULL, RULE_REDEFINED, "its definition has changed");
@@ -226,11 +226,23 @@ static bool needs_first_start(const struct core *core, int32_t member)
            !ledger_has_role(core_service(core, core_member(core, member)->service), member);
 }
 
-/* The others do not wait for an instance that is cut off, but it may not outlast their stop. */
+/* A stop that works nowhere has a faulty command, which must not keep all dependants down. */
+static bool has_failed_alone(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    bool has_stopped = false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        has_stopped |= ledger_instance_of(core, i)->is_halted;
+    return has_stopped && ledger_instance_of(core, member)->failed_halts > 0;
+}
+
+/* The others do not wait for an instance that is cut off or cannot be stopped, but it may not
+ * outlast their stop. */
 static bool misses_halt(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
-    if (node_standing(core_node(core, m->node)) != STANDING_LOST ||
+    if ((node_standing(core_node(core, m->node)) != STANDING_LOST &&
+         !has_failed_alone(core, member)) ||
         ledger_instance_of(core, member)->owes_halt || pause_of(core, m->service) != NULL)
         return false;
     int32_t base = order_find_going_on(core, m->service, m->node).service;

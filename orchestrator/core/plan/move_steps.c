@@ -331,7 +331,7 @@ static bool await_earlier(struct move *m)
     /* The steps after this one must not begin the wait again. */
     bool is_next = m->command.kind == COMMAND_RELEASE || ledger_is_waiting(m->s);
     int32_t earlier =
-        is_next && service_has_start(m->s) ? order_find_earlier(m->core, m->service) : NONE;
+        is_next && service_has_start(m->s) ? order_find_earlier(m->core, m->service, m->d) : NONE;
     if (earlier == NONE || dependency_head(m->core, earlier) == m->service)
         return false;
     int64_t end_ms = m->goal.since_ms + EARLIER_MS;

@@ -64,7 +64,7 @@ bool order_awaits_recheck(const struct core *core, int32_t member, struct decisi
 /* Returns a service that this one comes `after`, and that is about to be started or restarted, or
  * NONE. That one may itself wait for this one, so no wait for it is longer than EARLIER_MS. */
 enum { EARLIER_MS = 60000 };
-int32_t order_find_earlier(const struct core *core, int32_t service);
+int32_t order_find_earlier(const struct core *core, int32_t service, struct decision *d);
 
 /* ---- what lies above it */
 

@@ -48,7 +48,7 @@ bool reason_awaits_order(struct look *l)
     int32_t place = l->head == l->s ? NONE : order_place_of_group(l->core, l->service);
     struct missing missing = order_find_missing(
         l->core, l->service, place == NONE ? NONE : core_member(l->core, place)->node, l->d);
-    int32_t earlier = order_find_earlier(l->core, l->service);
+    int32_t earlier = order_find_earlier(l->core, l->service, l->d);
     if (missing.service != NONE)
         order_explain_missing(l->core, missing.service, RULE_ORDERED, l->trace, l->d);
     else if (earlier != NONE)
@@ -71,7 +71,17 @@ bool reason_is_in_place(struct look *l)
                     core_node_of(l->core, i)->name);
         return true;
     }
-    return instances_decide(l->core, l->service, l->trace, l->d);
+    if (!instances_decide(l->core, l->service, l->trace, l->d))
+        return false;
+    /* An observed service would lose this place at once, and be found there again, for ever. */
+    struct going going = {.service = NONE};
+    if (l->d->acts && l->s->is_observed && l->s->active == NONE)
+        going = order_find_going_on(l->core, l->service, core_member(l->core, l->d->target)->node);
+    if (going.service != NONE && going.is_gone) {
+        order_explain_missing(l->core, going.service, RULE_ORDERED, l->trace, l->d);
+        l->d->acts = false;
+    }
+    return true;
 }
 
 /* Returns a service that has to be apart from this group, and may turn out to run already. */

@@ -57,7 +57,7 @@ bool plan_holds_restart(const struct core *core, int32_t member, bool is_request
 static bool awaits_earlier(const struct core *core, int32_t member, struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    int32_t earlier = order_find_earlier(core, m->service);
+    int32_t earlier = order_find_earlier(core, m->service, d);
     if (earlier == NONE || m->verdict != STATE_CRITICAL || core->at_ms >= m->since_ms + EARLIER_MS)
         return false;
     rule_wake(d, m->since_ms + EARLIER_MS);

@@ -129,6 +129,8 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
                               m->verdict == STATE_CRITICAL))
         return SUPPLY_COMING;
     if (m->verdict == STATE_CRITICAL || (m->verdict == STATE_UNKNOWN && m->was_down) ||
+        (ledger_is_stale(core, member) &&
+         dependency_may_be_local(core_service(core, m->service))) ||
         node_is_off(node) || node_is_being_fenced(node) ||
         (is_in_doubt && node_is_unreachable(node)) || has_lost_role(core, member) ||
         has_lost_address(core, member, d))
@@ -281,6 +283,11 @@ static bool is_about_to_start(const struct core *core, int32_t service)
     struct decision unused = {.wake_ms = NEVER_MS};
     struct missing missing = order_find_missing(core, service, NONE, &unused);
     int32_t head = dependency_head(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        int64_t avoided_ms = core_member_more(core, core_member(core, i))->avoid_until_ms;
+        if (avoided_ms != 0 && avoided_ms + EARLIER_MS > core->at_ms) /* A start has failed. */
+            return false;
+    }
     if (ledger_is_moving(s))
         return fence_awaited(core, service) == NONE;
     if (s->active != NONE)
@@ -288,8 +295,9 @@ static bool is_about_to_start(const struct core *core, int32_t service)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (order_awaits_launch(core, i) && (!s->is_spread || !dependency_is_up(core, service)))
             return true;
-    if (s->is_spread || (missing.service != NONE && !missing.is_coming &&
-                         !is_about_to_start(core, missing.service)))
+    bool is_open = missing.service != NONE &&
+                   (!missing.is_coming || ledger_is_moving(core_service(core, missing.service)));
+    if (s->is_spread || (is_open && !is_about_to_start(core, missing.service)))
         return false;
     if (head != service)
         return can_follow(core, service) || is_about_to_start(core, head);
@@ -298,10 +306,26 @@ static bool is_about_to_start(const struct core *core, int32_t service)
             fit_best(core, service, NONE) != NONE);
 }
 
-int32_t order_find_earlier(const struct core *core, int32_t service)
+/* What has ended one service on a node may have ended the other, whose checks are being repeated.
+ */
+static bool may_have_failed_too(const struct core *core, int32_t service, int32_t earlier,
+                                struct decision *d)
+{
+    int32_t own = core_service(core, service)->active, other = core_service(core, earlier)->active;
+    if (own == NONE || other == NONE)
+        return false;
+    const struct member *m = core_member(core, own), *e = core_member(core, other);
+    if (m->verdict != STATE_CRITICAL || e->verdict == STATE_CRITICAL || m->node != e->node ||
+        core->at_ms >= m->since_ms + RECHECK_MS)
+        return false;
+    rule_wake(d, m->since_ms + RECHECK_MS);
+    return true;
+}
+
+int32_t order_find_earlier(const struct core *core, int32_t service, struct decision *d)
 {
     for (int32_t i = NONE; (i = dependency_next(core, service, DEPENDENCY_AFTER, i)) != NONE;)
-        if (is_about_to_start(core, i))
+        if (is_about_to_start(core, i) || may_have_failed_too(core, service, i, d))
             return i;
     return NONE;
 }

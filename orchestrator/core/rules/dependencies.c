@@ -92,6 +92,8 @@ int32_t dependency_find_failed_base(const struct core *core, int32_t member)
         if (b->verdict == STATE_CRITICAL && (!ledger_is_busy(b) || is_repeated) &&
             !ledger_is_halting(core, base) && !ledger_is_unstarted(core, base))
             return base;
+        if (ledger_is_stale(core, base))
+            return base;
         if ((base = dependency_find_failed_base(core, base)) != NONE)
             return base;
     }

@@ -55,31 +55,38 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
 
 /* ---------------------------------------------------------------- rule 41: which failed first? */
 
-static bool has_just_failed(const struct core *core, const struct service *s)
+/* Has this service just failed in a way that calls for new results of the other one? A service that
+ * is to start first may have ended at the same moment, whatever the symptom. */
+static bool asks(const struct core *core, int32_t service, struct tie tie)
 {
+    const struct service *s = core_service(core, service);
+    bool is_earlier = tie.kind == DEPENDENCY_AFTER && core->rules >= RULES_PLANNER;
+    if (!is_earlier && !dependency_holds_actions(core, service, tie))
+        return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->since_ms == core->at_ms && shared_cause_may_lack_backend(core, i))
+        if (core_member(core, i)->since_ms == core->at_ms &&
+            (is_earlier ? s->active == i && core_member(core, i)->verdict == STATE_CRITICAL
+                        : shared_cause_may_lack_backend(core, i)))
             return true;
     return false;
 }
 
-/* Returns the next dependency from the tie `*at` on, or NONE. */
-static int32_t next_dependency(const struct core *core, int32_t service, int *at)
+static bool has_dependency(const struct core *core, int32_t service)
 {
     const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
-    while (*at < DEPENDENCIES_MAX && ties[*at].kind != DEPENDENCY_NONE)
-        if (dependency_holds_actions(core, service, ties[(*at)++]))
-            return ties[*at - 1].other;
-    return NONE;
+    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
+        if (dependency_holds_actions(core, service, ties[t]))
+            return true;
+    return false;
 }
 
 void held_restarts_ask(const struct core *core, int32_t service, struct effects *effects)
 {
-    int32_t needed;
-    for (int at = 0; (needed = next_dependency(core, service, &at)) != NONE;) {
-        const struct service *s = core_service(core, needed);
-        if (!has_just_failed(core, core_service(core, service)))
-            return;
+    const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
+    for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
+        const struct service *s = core_service(core, ties[t].other);
+        if (!asks(core, service, ties[t]))
+            continue;
         for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
             if (core_is_active(core, i) && effects->touched_count < EFFECTS_MAX / 2)
                 verdict_ask(core, core_member(core, i)->checks, effects);
@@ -90,11 +97,14 @@ bool held_restarts_is_asked(const struct core *core, const struct check *check)
 {
     if (check->scope != SCOPE_MEMBER || check_vote(check) == STATE_CRITICAL)
         return false;
-    int32_t service = core_member(core, check->target)->service, needed;
-    for (int32_t i = 0; core_service(core, service)->is_needed && i < core_service_count(core); i++)
-        for (int at = 0; (needed = next_dependency(core, i, &at)) != NONE;)
-            if (needed == service && has_just_failed(core, core_service(core, i)))
+    int32_t service = core_member(core, check->target)->service;
+    const struct service *s = core_service(core, service);
+    for (int32_t i = 0; (s->is_needed || s->is_tied) && i < core_service_count(core); i++) {
+        const struct tie *ties = core_service_more(core, core_service(core, i))->ties;
+        for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++)
+            if (ties[t].other == service && asks(core, i, ties[t]))
                 return true;
+    }
     return false;
 }
 
@@ -102,9 +112,7 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
                                 struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    int at = 0;
-    if (next_dependency(core, m->service, &at) == NONE ||
-        core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
+    if (!has_dependency(core, m->service) || core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
         !shared_cause_may_lack_backend(core, member))
         return false;
     rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
