@@ -8,6 +8,7 @@
 #include "orchestrator/core/past/past.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/move_limits.h"
@@ -98,6 +99,15 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
     return restart_pace_obstacle(core, trace, member, can_move, d, text);
 }
 
+/* ONE-PRIMARY: a server whose demotion was never confirmed may start as a primary again. */
+static bool may_start_as_primary(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return core->rules >= RULES_PLANNER && r != NULL && ledger_needs_stop(core, member) &&
+           !core_service(core, r->service)->is_clone &&
+           !replication_replica(core, r, member)->boots_as_standby;
+}
+
 const char *decide_restart_obstacle(const struct core *core, const struct rule_trace *trace,
                                     int32_t member, struct decision *d, char text[LINE_SIZE])
 {
@@ -113,6 +123,8 @@ const char *decide_restart_obstacle(const struct core *core, const struct rule_t
         return _("the lease of its role has expired");
     if (s->run == RUN_ACTIVE && s->active != member)
         return _("it runs on the active member only");
+    if (may_start_as_primary(core, member))
+        return _("it has to be demoted first");
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->active == member;
          i++)
         if (instances_is_heir(core, i))
