@@ -148,6 +148,7 @@ CORE_SOURCES = \
 	orchestrator/core/state/snapshot_time.c \
 	orchestrator/core/state/snapshot_visit.h \
 	orchestrator/core/state/snapshot_whole.c \
+	orchestrator/core/state/renamed_service.c orchestrator/core/state/renamed_service.h \
 	orchestrator/core/state/stale.c orchestrator/core/state/stale.h \
 	orchestrator/core/verdicts/agreement.c orchestrator/core/verdicts/agreement.h \
 	orchestrator/core/verdicts/check_news.c orchestrator/core/verdicts/check_news.h \

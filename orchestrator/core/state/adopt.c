@@ -21,6 +21,7 @@
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/names.h"
+#include "orchestrator/core/state/renamed_service.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -32,38 +33,13 @@ static const char *vip_owner(const struct core *core, const struct vip *vip)
     return vip->service == NONE ? "" : service_name(core_service(core, vip->service));
 }
 
-/* A primary and the holder of a role have to prove their place under the new name. */
-static bool is_plain(const struct core *core, int32_t service)
-{
-    const struct service *s = core_service(core, service);
-    return !s->is_observed && s->fencing != FENCING_LEASE && replication_of(core, service) == NULL;
-}
-
-/* Does a new service take the place of one that is gone, in the same way and on the same nodes? */
-static bool is_successor(const struct core *fresh, int32_t i, const struct core *old, int32_t o)
-{
-    if (old->rules < RULES_PLANNER || i == NONE || o == NONE)
-        return false;
-    const struct service *to = core_service(fresh, i), *from = core_service(old, o);
-    bool is_alike = core_find_service(fresh, service_name(from)) == NONE &&
-                    core_find_service(old, service_name(to)) == NONE && is_plain(fresh, i) &&
-                    is_plain(old, o) && to->run == from->run &&
-                    to->can_promote == from->can_promote && to->is_spread == from->is_spread &&
-                    to->member_count == from->member_count && !ledger_is_moving(from) &&
-                    !from->is_stop_failed && !cutover_is_open(old, from);
-    for (int32_t k = 0; is_alike && k < to->member_count; k++)
-        is_alike = strcmp(core_node_of(fresh, to->member_first + k)->name,
-                          core_node_of(old, from->member_first + k)->name) == 0;
-    return is_alike;
-}
-
 static bool is_same_vip(const struct core *core, const struct vip *other, const struct core *of,
                         const struct vip *vip)
 {
     return !other->is_retired && strcmp(other->address, vip->address) == 0 &&
            strcmp(other->interface, vip->interface) == 0 &&
            (strcmp(vip_owner(core, other), vip_owner(of, vip)) == 0 ||
-            is_successor(core, other->service, of, vip->service));
+            renamed_service_is(core, other->service, of, vip->service));
 }
 
 /* The VIP of `fresh` that is the same address in the same hands, also under another name; NONE. */
@@ -335,16 +311,6 @@ static void carry_vip(struct core *fresh, struct vip *to, const struct core *old
     carry_partners(fresh, to, old, from);
 }
 
-/* A renamed service begins where its addresses are, so that clients notice nothing. */
-static void carry_place(struct core *fresh, int32_t i, const struct core *old, int32_t o)
-{
-    if (!is_successor(fresh, i, old, o) || core_service(old, o)->active == NONE)
-        return;
-    const struct service *from = core_service(old, o);
-    struct service *to = core_service(fresh, i);
-    to->active = to->member_first + (from->active - from->member_first);
-}
-
 /* retired: the first slot for VIPs that left the policy. */
 static void carry_vips(struct core *fresh, const struct core *old, uint32_t retired,
                        struct effects *effects)
@@ -354,7 +320,7 @@ static void carry_vips(struct core *fresh, const struct core *old, uint32_t reti
         int32_t same = find_same_vip(fresh, old, from);
         if (same != NONE) {
             carry_vip(fresh, core_vip(fresh, same), old, from);
-            carry_place(fresh, core_vip(fresh, same)->service, old, from->service);
+            renamed_service_place(fresh, core_vip(fresh, same)->service, old, from->service);
         } else if (from->holder != NONE) {
             PRE(retired < fresh->shape.vips);
             struct vip *to = core_vip(fresh, (int32_t)retired++);
