@@ -708,9 +708,9 @@ TEST(a_renewed_primary_is_promoted_at_once_next_to_a_lost_instance)
 
 #define FRONT(settings) SERVICE("web", ON_2 CLONE(1) "vips = [ \"front\" ]; " settings)
 
-TEST(an_address_leaves_a_restart_that_hangs, .rows = 2)
+TEST(a_spread_address_leaves_a_restart_that_hangs)
 {
-    cluster_start(_i ? FRONT("active = \"all\"; ") : FRONT(""));
+    cluster_start(FRONT("active = \"all\"; "));
     int32_t holder = core_vip(cluster.machine.core, 0)->holder;
     cluster_set_fault("restart web", FAULT_HANGS);
     cluster_crash("web", holder == 0 ? "n1" : "n2");

@@ -88,9 +88,23 @@ static bool is_halted(struct address *a)
         _("stops its instance"));
 }
 
+/* The start goes on, but clients do not wait for it next to a member that works. */
 static bool starts_slowly(struct address *a)
 {
-    return because(a, reasons_starts_slowly(a->core, a->member, a->d), _("takes long to start it"));
+    const struct member *m = core_member(a->core, a->member);
+    enum command_kind kind = ledger_running(m);
+    if ((kind != COMMAND_RESTART && kind != COMMAND_CONFIRM) || m->rule == RULE_OPERATOR ||
+        m->verdict != STATE_CRITICAL ||
+        settings_fix_tries(service_settings(core_service(a->core, m->service))))
+        return false;
+    int32_t heir = fit_best(a->core, m->service, a->member);
+    if (heir == NONE || !fit_is_ready(a->core, heir) || site_is_other(a->core, heir))
+        return false;
+    int64_t heir_ms = core_member(a->core, heir)->since_ms;
+    int64_t due_ms = (m->since_ms > heir_ms ? m->since_ms : heir_ms) + QUICK_START_MS;
+    if (a->core->at_ms < due_ms)
+        rule_wake(a->d, due_ms);
+    return because(a, a->core->at_ms >= due_ms, _("takes long to start it"));
 }
 
 static bool is_unannounced(struct address *a)

@@ -149,8 +149,7 @@ enum action plan_goal(const struct core *core, int32_t service, struct rule_trac
     const struct service *s = core_service(core, service);
     if (s->active == NONE)
         return follow_reasons(core, service, trace, d);
-    if (ledger_is_busy(core_member(core, s->active)) && !ledger_is_halting(core, s->active) &&
-        !reasons_starts_slowly(core, s->active, d)) {
+    if (ledger_is_busy(core_member(core, s->active)) && !ledger_is_halting(core, s->active)) {
         rule_decide(d, trace, RULE_RECOVERY_OPEN, "on %s, %s", core_node_of(core, s->active)->name,
                     ledger_member_help(core_member(core, s->active)));
         return ACTION_NONE;

@@ -3,7 +3,6 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
-#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/next_step.h"
@@ -147,32 +146,6 @@ static bool is_halted(struct look *l)
     return l->s->is_clone && !l->s->can_promote &&
            reasons_has_heir(l->core, l->s->active, look_find_other(l)) &&
            look_want(l, look_find_other(l), _("its instance is stopped there"));
-}
-
-bool reasons_starts_slowly(const struct core *core, int32_t member, struct decision *d)
-{
-    const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
-    enum command_kind kind = ledger_running(m);
-    if ((kind != COMMAND_RESTART && (kind != COMMAND_CONFIRM || !s->is_spread)) ||
-        m->rule == RULE_OPERATOR || m->verdict != STATE_CRITICAL || s->vips == NONE ||
-        activity_moves_by_command(s) || s->has_followers ||
-        dependency_head(core, m->service) != m->service || settings_fix_tries(service_settings(s)))
-        return false;
-    int32_t heir = fit_best(core, m->service, member);
-    if (heir == NONE || !fit_is_ready(core, heir) || site_is_other(core, heir))
-        return false;
-    int64_t heir_ms = core_member(core, heir)->since_ms;
-    int64_t due_ms = (m->since_ms > heir_ms ? m->since_ms : heir_ms) + QUICK_START_MS;
-    if (core->at_ms < due_ms)
-        rule_wake(d, due_ms);
-    return core->at_ms >= due_ms;
-}
-
-static bool starts_slowly(struct look *l)
-{
-    return reasons_starts_slowly(l->core, l->s->active, l->d) &&
-           look_want(l, look_find_other(l), _("its start takes long there"));
 }
 
 /* Only a failover may enforce a stop. */
@@ -423,7 +396,6 @@ const struct reason plan_reasons[] = {
     {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, may_be_demoted},
     {RULE_DRAIN, OF_HEAD, HOLDS_OF_PLAN, is_drained},
     {RULE_DEPENDENCY, OF_HEAD, HOLDS_OF_ALL, is_halted},
-    {RULE_MOVE, OF_HEAD, HOLDS_OF_FAILURE, starts_slowly},
     {RULE_REDEFINED, OF_PLACED, HOLDS_IN_PLACE, is_redefined},
     {RULE_MOVE, OF_PLACED, HOLDS_OF_FAILURE, is_read_only},
     {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, has_lost_role},

@@ -44,8 +44,4 @@ bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, 
 /* Does this instance of a clone stop for something that the other one, if any, does not need? */
 bool reasons_has_heir(const struct core *core, int32_t member, int32_t other);
 
-/* Does the start of a member that is down take so long that its addresses should go to one that
- * works? Its command goes on. */
-bool reasons_starts_slowly(const struct core *core, int32_t member, struct decision *d);
-
 #endif
