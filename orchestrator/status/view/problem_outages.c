@@ -159,7 +159,7 @@ int32_t links_explain_by_dependency(const struct links *l, int32_t service, stru
     struct object about = OBJECT_NONE;
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
         const struct service *other = core_service(l->core, ties[t].other);
-        /* Each failed start dates the other one anew, while this one only waits for it. */
+        /* Each failed start gives the other one a new date, while this one only waits for it. */
         if (ties[t].kind == DEPENDENCY_REQUIRES && view_service_fails(l->core, ties[t].other) &&
             core_service(l->core, service)->active == NONE &&
             core_service(l->core, service)->rule == RULE_ORDERED)
