@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks of type mongodb against real servers. EPHOR_MONGODB names the directory of mongod."""
+import contextlib
 import pathlib
 import socket
 import tempfile
@@ -21,6 +22,21 @@ def command(port, **fields):
     assert succeeds("127.0.0.1", port, fields), fields
 
 
+def occupy(port, count):
+    """Returns connections that the server has accepted. It frees those of earlier clients a moment after they leave."""
+    crowd = []
+
+    def join():
+        connection = socket.create_connection(("127.0.0.1", port), timeout=90)
+        with contextlib.suppress(ConnectionError):
+            connection.sendall(message({"ping": 1, "$db": "admin"}))
+            if connection.recv(4096):
+                crowd.append(connection)
+        return len(crowd) == count
+    probe.wait_for(f"{count} accepted connections", join)
+    return crowd
+
+
 def test_standalone_with_logins_and_tls():
     cert, key = probe.certificate()
     both = probe.write(pathlib.Path(cert).read_text() + pathlib.Path(key).read_text())
@@ -35,7 +51,7 @@ def test_standalone_with_logins_and_tls():
     expect(port, tls + client, "unknown .refusal.*tls_cert")
     expect(port, tls, "unknown .refusal.*tls_cert")
     expect(port, probe.example("member", "mongodb"), "critical .*standalone server, wanted a member of rs0")
-    crowd = [socket.create_connection(("127.0.0.1", port)) for _ in range(20)]
+    crowd = occupy(port, 10)
     expect(port, tls, "critical")
     for connection in crowd:
         connection.close()
