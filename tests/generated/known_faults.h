@@ -4,7 +4,7 @@
 
 #include "tests/generated/judge/judge.h"
 
-enum { GEN_KNOWN_MAX = 128 };
+enum { GEN_KNOWN_MAX = 512 };
 
 struct gen_known_faults {
     struct gen_known_fault {

@@ -16,7 +16,7 @@ enum {
     REST_MS = GEN_FAILBACK_MS + 30000, /* Each later one comes so long after the last event. */
     REST_MAX_MS = 900000,
     CONSEQUENCES_MS = 60000, /* A story goes on for so long after its first finding. */
-    ADOPTION_MS = 100,
+    ADOPTION_MS = 1,
     STOPPED_MS = 45000,
     SEPARATE_MS = 10000, /* Brief faults that are closer together count as one longer fault. */
 };

@@ -22,10 +22,13 @@ static bool is_misplaced(const struct gen_judge *j, int32_t s, int32_t place)
     const struct gen_service *service = &in->services[s];
     if (service->together != GEN_NONE && gen_place(j->w, service->together) != place)
         return true;
-    /* Two services that ran on one node before Ephor arrived cannot both stay there. */
+    /* Two services cannot stay on one node where Ephor has found them, or where one had to join its
+     * dependant. */
     FOR_EACH_BIT (other, gen_apart(j, s))
-        if (gen_place(j->w, other) == place && j->records[other].first_node == place &&
-            j->records[s].first_node == place)
+        if (gen_place(j->w, other) == place &&
+            (gen_has(j->records[s].required, other) ||
+             j->w->instances[other][place].is_self_started ||
+             (j->records[other].first_node == place && j->records[s].first_node == place)))
             return true;
     FOR_EACH_BIT (n, gen_is(service, TRAIT_FAILBACK) ? service->members : 0)
         if (gen_priority(in, s, n) > gen_priority(in, s, place))
@@ -57,6 +60,10 @@ static bool has_own_reason(const struct gen_judge *j, int32_t s)
         return true;
     int32_t place = gen_place(w, s);
     if (gen_has_hidden_role(j, s)) /* ONE-PRIMARY and ORDERED demand certainty. */
+        return true;
+    /* ORDERED: an instance of a clone has to make up for the stop that has failed. */
+    if (!gen_is_exclusive(&w->in.services[s]) && place != GEN_NONE &&
+        gen_has(j->records[s].failed_stops, place))
         return true;
     return place == GEN_NONE ? has_any_trouble(j, s) : is_misplaced(j, s, place);
 }
@@ -186,6 +193,10 @@ void gen_harm_review(struct gen_judge *j)
         struct gen_record *r = &j->records[s];
         int32_t place = gen_place(j->w, s);
         gen_note_until(j, &r->reason_ms, has_own_reason(j, s));
+        if (place != GEN_NONE && r->request_ms > j->nodes[place].unattended_since_ms - DELAY_MS &&
+            gen_is_recent(j, j->nodes[place].unattended_ms,
+                          1)) /* The request waits for its node. */
+            r->request_ms = j->w->now_ms;
         if (r->is_served && !r->is_start_failed && place != GEN_NONE &&
             !gen_is(&j->w->in.services[s], TRAIT_SPREAD))
             note_arrival(j, s, place);
@@ -291,7 +302,9 @@ void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)
 void gen_harm_check_fence(struct gen_judge *j, int32_t node)
 {
     FOR_EACH_BIT (s, gen_services(&j->w->in))
-        if (gen_has(j->records[s].claims | j->records[s].failed_stops, node) && has_reason(j, s))
+        if (gen_has(j->records[s].claims | j->records[s].failed_stops | j->records[s].failed_halts,
+                    node) &&
+            has_reason(j, s))
             return;
     FOR_EACH_BIT (s, gen_services(&j->w->in))
         check_interruption(j, s, node, "by-fence");

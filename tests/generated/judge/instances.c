@@ -28,6 +28,9 @@ void gen_instances_note_end(struct gen_judge *j, const struct gen_command *c)
     bool is_end = c->verb == DO_STOP || c->verb == DO_DEMOTE;
     if (is_end && c->status != 0)
         r->failed_stops |= GEN_BIT(c->node);
+    if (c->verb == DO_STOP)
+        r->failed_halts =
+            (r->failed_halts & ~GEN_BIT(c->node)) | (c->status != 0 ? GEN_BIT(c->node) : 0);
     if (is_end && c->status == 0 && gen_is_reached(j, c->node))
         r->claims &= ~GEN_BIT(c->node);
     if (c->verb == DO_DEMOTE && c->status != 0 && gen_is_active(j->w, c->service, c->node))

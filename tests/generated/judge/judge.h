@@ -99,6 +99,7 @@ struct gen_record { /* of one service */
     bool is_end_known;              /* Ephor has ended that instance itself. */
     bool is_start_failed;           /* Its latest command was a start, and has failed. */
     uint32_t failed_stops;          /* bits of nodes */
+    uint32_t failed_halts;          /* the same of instances that run, but are not active */
     struct gen_times named, orders[GEN_NODES];
     /* harm.c */
     int64_t reason_ms, request_ms;

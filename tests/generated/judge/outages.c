@@ -5,7 +5,13 @@
  * group needs, and for a safe way to end the old instances. If in doubt, it demands nothing. */
 #include "tests/generated/judge/judge.h"
 
-enum { BOUND_MS = 120000, PROBED_MS = 30000, UNSEEN_MS = 30000, ATTEMPTS_AT_THE_START = 1 };
+enum {
+    BOUND_MS = 120000,
+    PROMPT_MS = 20000,
+    PROBED_MS = 30000,
+    UNSEEN_MS = 30000,
+    ATTEMPTS_AT_THE_START = 1
+};
 
 static const uint64_t stop_faults = GEN_EVENT_BIT(ON_STOP_FAILS) | GEN_EVENT_BIT(ON_STOP_HANGS);
 
@@ -41,7 +47,8 @@ void gen_outages_note_claims(struct gen_judge *j, int32_t s)
         if (is_reached)
             r->unprobed &= ~bit;
         else if (gen_is_recent(j, node->booted_ms, PROBED_MS) ||
-                 gen_is_recent(j, r->added_ms, PROBED_MS))
+                 gen_is_recent(j, r->added_ms, PROBED_MS) ||
+                 (gen_is_discovered(&w->in, n) && gen_is_recent(j, j->omitted_ms, PROBED_MS)))
             r->unprobed |= bit;
     }
     if (r->active_node != GEN_NONE) {
@@ -105,7 +112,8 @@ static bool can_end_on(const struct gen_judge *j, int32_t s, int32_t node, bool 
     if (gen_is_reached(j, node))
         return !is_stuck || (may_fence && can_fence(j, node));
     /* Only its monitor could show a failure, and nothing else on that node has one. */
-    if (gen_is(service, TRAIT_MONITOR_ONLY) && !gen_is(service, TRAIT_ADDRESS) &&
+    if (gen_is(service, TRAIT_MONITOR_ONLY) &&
+        (!gen_is(service, TRAIT_ADDRESS) || gen_is(service, TRAIT_KEEP)) &&
         j->w->now.machines[node] == GEN_EVENT_BIT(ON_SSH))
         return false;
     return gen_is_unreached(j, node) &&
@@ -285,7 +293,15 @@ void gen_outages_look(struct gen_judge *j, int32_t s)
                                                      [BREACH_STAYS_SPLIT] = "apart from its group"};
     const struct gen_world *w = j->w;
     struct gen_record *r = &j->records[s];
-    int64_t bound_ms = BOUND_MS + gen_notice_ms(j, s) + 2 * gen_work_ms(j, s) +
+    /* One plain fault or request in a healthy installation leaves no reason for a pause. */
+    const uint64_t plain = GEN_EVENT_BIT(ON_POWER) | GEN_EVENT_BIT(ON_CRASH) |
+                           GEN_EVENT_BIT(ON_BREAK) | GEN_EVENT_BIT(ON_CABLE) |
+                           GEN_EVENT_BIT(ON_DRAIN) | GEN_EVENT_BIT(ON_SWITCHOVER) |
+                           GEN_EVENT_BIT(ON_RESTART);
+    bool is_plain = j->disturbances == 1 && j->first_disturbance != ON_KINDS &&
+                    gen_has(plain, j->first_disturbance);
+    int64_t bound_ms = (is_plain ? PROMPT_MS : BOUND_MS) + gen_notice_ms(j, s) +
+                       2 * gen_work_ms(j, s) +
                        (gen_uses(&w->in, FEATURE_SITES) ? GEN_SITE_WAIT_MS : 0);
     if (r->wrong_ms == GEN_NEVER || gen_is_recent(j, r->wrong_ms, bound_ms))
         return;

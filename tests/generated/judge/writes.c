@@ -18,8 +18,8 @@ void gen_writes_note_reading(struct gen_judge *j, int32_t s, int32_t node, int32
 {
     const struct gen_world *w = j->w;
     const struct gen_instance *instance = &w->instances[s][node];
-    FOR_EACH_BIT (machine,
-                  instance->is_promoted ? w->now.links[gen_machine_of(&w->in, controller)] : 0)
+    bool has_the_end = instance->is_promoted || node == j->records[s].active_node;
+    FOR_EACH_BIT (machine, has_the_end ? w->now.links[gen_machine_of(&w->in, controller)] : 0)
         j->records[s].readings[node][machine] =
             (struct gen_reading){w->now_ms, instance->copy.end, instance->copy.branch};
 }
@@ -79,7 +79,8 @@ void gen_writes_check_command(struct gen_judge *j, const struct gen_command *c)
     if (c->verb == DO_REJOIN)
         check_rejoin(j, c);
     if (r->is_served)
-        r->demoted_node = c->verb == DO_DEMOTE && gen_serves_on(w, &w->now, c->service, c->node)
+        r->demoted_node = c->verb == DO_DEMOTE && gen_serves_on(w, &w->now, c->service, c->node) &&
+                                  !w->instances[c->service][c->node].is_self_started
                               ? c->node
                               : GEN_NONE;
     if (c->verb != DO_PROMOTE || !gen_runs(w, c->service, c->node))
