@@ -147,7 +147,9 @@ enum dependency_kind {
     X(ISOLATING, "isolating",                                                                    \
       "it may still run on the old node: its standbys are detached, or its lease has to end")    \
     X(ARMING, "arming", "the new node acquires the lease of the active role")                    \
-    X(WAITING, "placing", "it is stopped, and waits for other services")
+    X(WAITING, "placing", "it is stopped, and waits for other services")                         \
+    X(READING, "comparing",                                                                      \
+      "its promotion has failed, and its position shows whether it took place")
 
 /* A node goes through these states when it is fenced. */
 #define FENCE_LIST(X)                                                       \

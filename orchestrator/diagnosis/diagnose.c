@@ -554,11 +554,12 @@ static void report_controller(struct core *core, uint32_t seat, struct effects *
     write_journal(&d, told, controllers_name(core, seat, name), effects);
 }
 
-/* How many are down changes only with verdicts; these are told. */
+/* How many are down changes only with verdicts; these are told. Any entry may end a diagnosis. */
 void diagnose_report(struct core *core, struct effects *effects)
 {
     struct diagnosis d;
-    core->is_to_diagnose |= report_nodes(core, effects) || effects == NULL || effects->count > 0;
+    core->is_to_diagnose |= report_nodes(core, effects) || effects == NULL || effects->count > 0 ||
+                            core->diagnosis != DIAGNOSIS_NONE;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
         report_controller(core, seat, effects);
     if (core->at_ms < journal_next_diagnosis_ms(core))

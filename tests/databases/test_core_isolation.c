@@ -354,6 +354,7 @@ TEST(test_writes_that_were_given_up_do_not_block_the_choice_after_a_failed_promo
     bench_end(&b, ORDER_DETACH, "n3", RESULT_FAILED);
     confirm("", "standby a:100", "standby a:100");
     bench_end(&b, ORDER_PROMOTE, "n2", RESULT_FAILED);
+    confirm("", "standby a:100", "standby a:100");
     bench_done(&b, ORDER_DEMOTE, "n2");
     confirm("standby a:100 b:102", "standby a:100", "standby a:101");
     ck_assert_str_eq(promoted(), "n3");

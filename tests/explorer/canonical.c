@@ -107,6 +107,9 @@ static void more_form(struct service_more *more, const struct service *s, int64_
         span_ms = (int64_t)RETRY_FOR_OTHERS_MS << (FAILED_STOPS_MAX - 1);
     more->moved_ms = more->moved_ms == 0 ? 0 : past(more->moved_ms, now_ms, span_ms, 0);
     budget_form(&more->moves, now_ms, settings->moves_window_ms);
+    if (more->stop_sent_ms != 0)
+        more->stop_sent_ms = past(more->stop_sent_ms, now_ms, settings->stop_timeout_ms,
+                                  WORLD_START_MS - settings->stop_timeout_ms);
     budget_form(&more->lapses, now_ms, STRETCH_MS);
     more->after_order = rename_order(names, more->after_order);
     more->after_ms = more->after_order == 0 ? 0 : future(more->after_ms, now_ms);
@@ -118,7 +121,7 @@ static void more_form(struct service_more *more, const struct service *s, int64_
 static void service_form(struct core *core, struct service *s, int64_t now_ms, struct names *names)
 {
     bool has_command = s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING ||
-                       s->phase == PHASE_PREPARING || s->phase == PHASE_COMPARING;
+                       s->phase == PHASE_PREPARING || ledger_awaited(s) == COMMAND_COMPARE;
     bool is_avoided = s->phase != PHASE_STEADY && s->target != NONE &&
                       core_member_more(core, core_member(core, s->target))->avoid_until_ms > now_ms;
     s->since_ms = is_avoided ? past(s->since_ms, now_ms, AVOID_MS, WORLD_START_MS - AVOID_MS)

@@ -61,6 +61,22 @@ TEST(a_failed_stop_ends_a_drain_and_the_others_start_again, .rows = 2)
     expect(STOPS "stop files n1, " STARTS_ON("n2"));
 }
 
+TEST(a_stop_without_an_answer_is_awaited_until_its_timeout, .rows = 2)
+{
+    stack_open((struct stack){.is_group = false});
+    char done[LINE_SIZE] = "";
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    while (ledger_awaited(service(FILES)) != COMMAND_STOP)
+        ck_assert(stack_end_order(done));
+    bench_reach(&b, "n1", false);
+    bench_tell(&b, ORDER_STOP, service(FILES)->order, "files", "n1", RESULT_UNKNOWN);
+    bench_wait(&b, _i == 0 ? 1 : service_settings(service(FILES))->stop_timeout_ms);
+    ck_assert_int_eq(ledger_is_moving(service(FILES)), _i == 0);
+    bench_reach(&b, "n1", true);
+    ck_assert_int_eq(text_starts_with(stack_carry_out(), "stop files n1, start files n2, "),
+                     _i == 0);
+}
+
 TEST(an_outage_turns_a_stuck_drain_into_a_failover, .rows = 2)
 {
     stack_open((struct stack){.is_group = true, .has_fences = true});

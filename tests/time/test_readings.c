@@ -163,6 +163,7 @@ TEST(a_failed_promotion_of_the_old_primary_is_no_reading)
     confirm("", "standby 100", "standby 100");
     ck_assert_str_eq(promoted(), "n1");
     bench_end(&b, ORDER_PROMOTE, "n1", RESULT_FAILED);
+    confirm("", "standby 100", "standby 100");
     bench_done(&b, ORDER_DEMOTE, "n1");
     ck_assert(replication_of(b.core, 0)->is_outdated);
     ck_assert_int_gt(replication_reading_age(b.core, replication_of(b.core, 0), b.at_ms).ms,

@@ -49,7 +49,7 @@ static inline void report(const char *n1, const char *n2, const char *n3)
 
 static inline void confirm(const char *n1, const char *n2, const char *n3)
 {
-    ck_assert_int_eq(web()->phase, PHASE_COMPARING);
+    ck_assert(web()->phase == PHASE_COMPARING || web()->phase == PHASE_READING);
     report_for(web()->order, n1, n2, n3);
 }
 

@@ -168,6 +168,19 @@ TEST(test_writes_after_the_last_reading_are_reported_as_a_possible_loss, .rows =
                      _i == 0);
 }
 
+TEST(test_the_position_decides_after_a_failed_promotion, .rows = 2)
+{
+    begin(0, "primary 100", "standby 100", "standby 100");
+    crash();
+    confirm("standby 100", "standby 100", "standby 100");
+    bench_end(&b, ORDER_PROMOTE, "n2", RESULT_FAILED);
+    ck_assert_uint_eq(bench_order(&b, ORDER_DEMOTE, "n2"), 0);
+    confirm("standby 100", _i == 0 ? "primary 101" : "standby 100", "standby 100");
+    ck_assert_int_eq(bench_told(&b, EVENT_SERVICE, "n2 has become the primary although"), _i == 0);
+    ck_assert_int_eq(bench_order(&b, ORDER_REJOIN, "n3") != 0, _i == 0);
+    ck_assert_int_eq(bench_order(&b, ORDER_DEMOTE, "n2") != 0, _i == 1);
+}
+
 /* n1 is back after a power cut. The member that does not answer may have what n1 has lost. */
 TEST(test_a_log_that_may_have_been_shortened_is_not_final, .rows = 2)
 {

@@ -1,6 +1,8 @@
 /* The step: outcomes, budgets, time, requests, orders, and one whole failover as its journal. */
 #include "tests/unit/core_walk.h"
 
+#include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/standing.h"
 #include "orchestrator/core/rules/budget.h"
 #include "tests/harness/harness.h"
 
@@ -245,7 +247,13 @@ static void check_orders(const struct bench *bench)
     }
     for (int32_t i = 0; i < core_service_count(bench->core); i++) {
         const struct service *s = core_service(bench->core, i);
-        expected += s->phase == PHASE_STOPPING || s->phase == PHASE_STARTING;
+        bool is_unanswered = s->phase == PHASE_STOPPING && s->order == 0;
+        expected += (s->phase == PHASE_STOPPING && !is_unanswered) || s->phase == PHASE_STARTING;
+        if (is_unanswered) { /* It waits for its node, but only until its timeout. */
+            ck_assert(!node_is_reached(core_node_of(bench->core, s->from)));
+            ck_assert_int_eq(s->deadline_ms, move_stop_end_ms(bench->core, s));
+            ck_assert_int_gt(s->deadline_ms, bench->core->at_ms);
+        }
     }
     for (int32_t i = 0; i < core_member_count(bench->core); i++)
         expected += core_member(bench->core, i)->step == STEP_RESTARTING ||

@@ -22,7 +22,8 @@ static bool keeps_definition(const struct core *core, int32_t member)
         return m->has_worked && !more->instance.is_halted &&
                !node_is_off(core_node_of(core, member));
     if (s->run == RUN_ACTIVE && s->active != member &&
-        node_is_unreachable(core_node_of(core, member)))
+        (node_is_unreachable(core_node_of(core, member)) ||
+         more->probe.suspicion != SUSPICION_NONE))
         return true; /* Its node may have started it out of sight. */
     return s->run == RUN_ACTIVE &&
            (s->active == member || more->unconfirmed_stop_ms != 0 ||

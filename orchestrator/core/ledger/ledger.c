@@ -17,6 +17,7 @@ static const struct {
     [PHASE_ARMING] = {GOAL_BETWEEN, COMMAND_ARM},
     [PHASE_ACQUIRING_FIRST] = {GOAL_BETWEEN, COMMAND_GRANT},
     [PHASE_STARTING] = {GOAL_STARTING, COMMAND_START},
+    [PHASE_READING] = {GOAL_STARTING, COMMAND_COMPARE},
     [PHASE_ACQUIRING] = {GOAL_STARTED, COMMAND_GRANT},
     [PHASE_VERIFYING] = {GOAL_SERVING, COMMAND_CONFIRM},
     [PHASE_STEADY] = {GOAL_SETTLED, COMMAND_NONE},
@@ -174,11 +175,23 @@ struct ledger_instance ledger_instance(const struct core *core, int32_t member)
         .command = of_move.member == member ? of_move : ledger_member_command(core, member)};
 }
 
+int64_t ledger_arrival_ms(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    return s->active == member && s->target == member ? s->since_ms : 0;
+}
+
 bool ledger_is_halting(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     return ledger_instance_of(core, member)->is_halted || ledger_running(m) == COMMAND_HALT ||
            (ledger_running(m) == COMMAND_CLEAR && ledger_is_halt((enum rule)m->rule));
+}
+
+bool ledger_is_interrupted(const struct core *core, int32_t member)
+{
+    enum command_kind kind = ledger_running(core_member(core, member));
+    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || ledger_is_halting(core, member);
 }
 
 bool ledger_is_unstarted(const struct core *core, int32_t member)

@@ -155,6 +155,10 @@ static inline const struct member_instance *ledger_instance_of(const struct core
     return &core_member_more(core, core_member(core, member))->instance;
 }
 
+/* When did a move end on this member, or was it adopted? After a move that was given up, it is 0.
+ */
+int64_t ledger_arrival_ms(const struct core *core, int32_t member);
+
 /* May this member be the promoted one? */
 static inline bool ledger_has_role(const struct service *s, int32_t member)
 {
@@ -194,6 +198,9 @@ static inline bool ledger_is_halt(enum rule rule)
 
 /* Is this instance of a clone stopped, or about to be? */
 bool ledger_is_halting(const struct core *core, int32_t member);
+
+/* The same, or is it being restarted? */
+bool ledger_is_interrupted(const struct core *core, int32_t member);
 
 /* Has it been down since its node booted, without a try to start it? Then there is nothing to stop,
  * and its stop might need the very files that are missing. */

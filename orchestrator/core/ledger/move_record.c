@@ -100,12 +100,19 @@ static void forget_declaration(struct core *core, int32_t member)
         core_change_member(core, core_member(core, member))->instance.is_declared = false;
 }
 
+static void forget_stop(struct core *core, struct service *s)
+{
+    if (core_service_more(core, s)->stop_sent_ms != 0)
+        core_change_service(core, s)->stop_sent_ms = 0;
+}
+
 /* No instance is active, so what was compared has to be read again. */
 static void note_stopped(struct core *core, struct service *s)
 {
     bool has_just_ended = ledger_progress(s) < GOAL_BETWEEN;
     move_compare_reset(core, number_of(core, s));
     forget_declaration(core, s->from);
+    forget_stop(core, s);
     if (s->target == NONE)
         move_set_active(core, s, NONE);
     move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
@@ -213,8 +220,19 @@ void move_note_failure(struct core *core, int32_t service, const char *why, stru
 
 /* ---------------------------------------------------------------- the old instance */
 
+/* It may have arrived, which matters if the service stays there after all. */
+static void note_unanswered_stop(struct core *core, const struct service *s)
+{
+    if (core_service_more(core, s)->stop_sent_ms == 0)
+        return;
+    core_change_member(core, core_member(core, s->from))->instance.doubted_ms = core->at_ms;
+    probe_doubt_active(core, s->from);
+}
+
 static void clear(struct core *core, struct service *s, struct effects *effects)
 {
+    note_unanswered_stop(core, s);
+    forget_stop(core, s);
     if (s->phase == PHASE_PREPARING)
         journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, service_name(s),
                     "the hook before the move did not end in time; the move continues");
@@ -231,6 +249,7 @@ static void stop(struct core *core, struct service *s, struct effects *effects)
         journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
                     s->run == RUN_ACTIVE ? "stop" : "demote", core_node_of(core, s->from)->name);
     open_command(core, s, PHASE_STOPPING, service_settings(s)->stop_timeout_ms);
+    core_change_service(core, s)->stop_sent_ms = core->at_ms;
 }
 
 static void assume_stop(struct core *core, struct service *s, const char *why,
@@ -245,15 +264,6 @@ static void assume_stop(struct core *core, struct service *s, const char *why,
     unconfirmed_stop_note(core, s->from);
     probe_note_assumed_stop(core, s->from);
     note_stopped(core, s);
-}
-
-/* It may have arrived, which matters if the service stays there after all. */
-static void note_unanswered_stop(struct core *core, const struct service *s)
-{
-    if (s->phase != PHASE_STOPPING || s->order == 0)
-        return;
-    core_change_member(core, core_member(core, s->from))->instance.doubted_ms = core->at_ms;
-    probe_doubt_active(core, s->from);
 }
 
 static void isolate(struct core *core, struct service *s, const char *why, struct effects *effects)
@@ -275,6 +285,7 @@ static void fence(struct core *core, struct service *s, const char *why, struct 
 static void keep(struct core *core, struct service *s, const char *why, struct effects *effects)
 {
     note_unanswered_stop(core, s);
+    forget_stop(core, s);
     s->is_stop_failed = true;
     s->order = core->index;
     unconfirmed_stop_count_failure(core, core_member(core, s->from));
@@ -341,6 +352,11 @@ static void await_vips(struct core *core, struct service *s)
 
 static void grant(struct core *core, struct service *s, struct effects *effects)
 {
+    if (s->phase == PHASE_READING)
+        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
+                    "%s has become the primary although its promotion failed, and stays that, "
+                    "because it may have new writes: repair that command",
+                    core_node_of(core, s->target)->name);
     if (!move_takes_vips(s))
         await_vips(core, s);
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
@@ -354,13 +370,14 @@ static void grant(struct core *core, struct service *s, struct effects *effects)
 
 static void start(struct core *core, struct service *s, struct effects *effects)
 {
+    /* An instance that runs there already keeps its definition, and is renewed afterwards. */
+    if (s->run == RUN_ACTIVE && !findings_show_active(core, s->target))
+        ledger_forget_definition(core, s->target);
     move_set_active(core, s, s->target);
     if (!s->is_stop_failed)
         unconfirmed_stop_forget(core, s->target);
     if (service_has_start(s))
         probe_note_start(core, s->target, effects);
-    if (s->run == RUN_ACTIVE)
-        ledger_forget_definition(core, s->target);
     replication_note_promotion(core, number_of(core, s));
     if (!service_has_start(s)) {
         move_set_phase(core, s, PHASE_ACQUIRING, vip_acquire_ms(core, s));
@@ -396,6 +413,7 @@ static void change_goal(struct core *core, const struct plan_step *step, struct 
         set_goal(core, s, d, effects);
     } else if (step->action == ACTION_ADOPT) {
         s->rule = (uint8_t)d->rule;
+        s->since_ms = core->at_ms;
         move_adopt(core, step->service, d, effects);
     } else if (step->action == ACTION_REDIRECT) {
         redirect(core, s, d, effects);
@@ -514,8 +532,9 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
 
 static void note_failed_stop(struct core *core, struct service *s)
 {
+    int64_t left_ms = move_stop_end_ms(core, s) - core->at_ms;
     s->order = 0;
-    move_set_phase(core, s, PHASE_STOPPING, 0);
+    move_set_phase(core, s, PHASE_STOPPING, left_ms > 0 ? left_ms : 0);
 }
 
 bool move_review(struct core *core, int32_t service, struct effects *effects)
@@ -555,23 +574,19 @@ static void end_hook(struct core *core, struct service *s, const struct fact *f,
     return_to_origin(core, s);
 }
 
-/* Has the old node been away since its stop began? */
-static bool has_returned(const struct core *core, const struct service *s)
-{
-    const struct node *node = core_node_of(core, s->from);
-    return node_is_reached(node) && node->reach_since_ms > s->since_ms;
-}
-
 bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                        struct effects *effects)
 {
     struct service *s = core_service(core, service);
+    const struct replication *r = replication_of(core, service);
     bool is_done = f->outcome.result == RESULT_DONE;
     if (move_end_after_hook(core, s, f, effects))
         return true;
     if (!move_awaits_outcome(core, s, f))
         return false;
     move_report_outcome(s, f, effects);
+    if (f->outcome.result != RESULT_UNKNOWN)
+        forget_stop(core, s);
     if (s->phase == PHASE_PREPARING) {
         end_hook(core, s, f, effects);
     } else if (s->phase == PHASE_STOPPING && is_done) {
@@ -580,16 +595,15 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
         if (s->run == RUN_ACTIVE)
             ledger_forget_definition(core, s->from);
         note_stopped(core, s);
-    } else if (s->phase == PHASE_STOPPING && has_returned(core, s) &&
-               f->outcome.result == RESULT_UNKNOWN) {
-        note_unanswered_stop(core, s);
-        move_set_phase(core, s, PHASE_CLEARING, NEVER_MS); /* It is simply sent again. */
     } else if (s->phase == PHASE_STOPPING) {
         if (f->outcome.result == RESULT_UNKNOWN || f->outcome.result == RESULT_FAILED)
             probe_doubt_active(core, s->from);
         note_failed_stop(core, s);
     } else if (is_done) {
         await_vips(core, s);
+    } else if (f->outcome.result == RESULT_FAILED && r != NULL) {
+        move_compare_reset(core, service);
+        open_command(core, s, PHASE_READING, 2 * (int64_t)r->position_timeout_ms);
     } else {
         give_up(core, s, f->outcome.result != RESULT_DECLINED, f->outcome.text, effects);
     }

@@ -122,6 +122,9 @@ bool move_is_whole(const struct core *core, const struct service *s)
         return !has_deadline && s->target != NONE && core->rules >= RULES_PLANNER;
     case PHASE_STOPPING:
         return has_deadline && s->from != NONE;
+    case PHASE_READING:
+        return has_deadline && s->target != NONE && s->active == s->target &&
+               core->rules >= RULES_PLANNER;
     case PHASE_STARTING:
     case PHASE_ACQUIRING:
     case PHASE_VERIFYING:
@@ -152,6 +155,20 @@ bool move_awaits_outcome(const struct core *core, const struct service *s, const
     int32_t asked = s->phase == PHASE_STOPPING ? s->from : s->target;
     return is_open && s->order == f->outcome.order &&
            strcmp(core_node_of(core, asked)->name, f->outcome.node) == 0;
+}
+
+int64_t move_stop_end_ms(const struct core *core, const struct service *s)
+{
+    int64_t sent_ms = core_service_more(core, s)->stop_sent_ms;
+    return sent_ms == 0 ? 0 : sent_ms + service_settings(s)->stop_timeout_ms;
+}
+
+bool move_has_promoted(const struct core *core, int32_t service)
+{
+    const struct replication *r = replication_of(core, service);
+    const struct service *s = core_service(core, service);
+    return s->phase == PHASE_READING && r != NULL && r->is_answered &&
+           replication_replica(core, r, s->target)->position.role == POSITION_PRIMARY;
 }
 
 bool move_needs_compare(const struct core *core, int32_t service)

@@ -13,6 +13,12 @@ bool move_is_released(const struct core *core, int32_t service);
 
 bool move_takes_vips_first(const struct core *core, const struct service *s);
 
+/* Until when may a stop be at work that has had no answer? Returns 0 if there is none. */
+int64_t move_stop_end_ms(const struct core *core, const struct service *s);
+
+/* Does the position of its target show that a promotion has taken place, although it failed? */
+bool move_has_promoted(const struct core *core, int32_t service);
+
 /* Else one that works nowhere would be started here and there without an end. */
 bool move_may_try_another(const struct core *core, const struct service *s);
 

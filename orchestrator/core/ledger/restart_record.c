@@ -444,5 +444,6 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
         return;
     }
     begin_confirm(core, m, result == RESULT_DONE);
+    probe_note_launch(core, member);
     verdict_ask(core, m->checks, effects);
 }

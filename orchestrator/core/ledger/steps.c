@@ -92,6 +92,13 @@ static bool has_left_others(const struct core *core, const struct plan_step *ste
     return s->target != NONE;
 }
 
+static bool may_grant(const struct core *core, const struct plan_step *step)
+{
+    return has_left_others(core, step) &&
+           (ledger_progress(core_service(core, step->service)) != GOAL_STARTING ||
+            move_has_promoted(core, step->service));
+}
+
 static bool may_start(const struct core *core, const struct plan_step *step)
 {
     return has_left_others(core, step) && move_is_released(core, step->service) &&
@@ -213,7 +220,7 @@ static const struct {
     [ACTION_WAIT] = {AT(BETWEEN), has_target},
     [ACTION_COMPARE] = {AT(BETWEEN), has_left_others},
     [ACTION_ARM] = {AT(BETWEEN), may_start},
-    [ACTION_GRANT] = {AT(BETWEEN) | AT(STARTED), has_left_others},
+    [ACTION_GRANT] = {AT(BETWEEN) | AT(STARTING) | AT(STARTED), may_grant},
     [ACTION_START] = {AT(BETWEEN), may_start},
     [ACTION_CONFIRM] = {AT(STARTED), NULL},
     [ACTION_FINISH] = {AT(STARTED) | AT(SERVING), NULL},

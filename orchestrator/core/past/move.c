@@ -516,6 +516,7 @@ bool move_advance(struct core *core, int32_t service, struct effects *effects)
     case PHASE_VERIFYING:
         return advance_verifying(core, service, effects);
     case PHASE_WAITING:
+    case PHASE_READING:
     case PHASE_COUNT:
         break;
     }

@@ -208,7 +208,8 @@ static bool arrives(const struct core *core, int32_t i, struct rule_trace *trace
         rule_decide(d, trace, RULE_WAITING, "waiting for the first results of all members");
         return false;
     }
-    if (!decide_is_allowed(core, vip->service, trace, d))
+    if (reasons_await_rival(core, vip->service, trace, d) ||
+        !decide_is_allowed(core, vip->service, trace, d))
         return false;
     d->target = shares_find_lightest(core, vip->service, i, NONE);
     if (d->target != NONE)

@@ -12,6 +12,7 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -100,7 +101,8 @@ static bool has_reason(const struct core *core, int32_t member, struct decision 
         rule_decide(d, NULL, RULE_ORDERED, "it requires %s, which %s",
                     service_name(core_service(core, going.service)),
                     going.is_gone ? _("has no active member") : _("is being stopped"));
-    else if (ledger_instance_of(core, member)->owes_halt && !ledger_is_unstarted(core, member))
+    else if (ledger_instance_of(core, member)->owes_halt && !ledger_is_unstarted(core, member) &&
+             !ledger_has_role(s, member))
         rule_decide(d, NULL, RULE_ORDERED, "it has missed the stop of what it requires");
     else if (ledger_is_outdated(core, member) &&
              (ledger_is_busy(m) || plan_may_renew(core, member, d)))
@@ -132,13 +134,29 @@ static bool is_blocked(const struct core *core, int32_t member, struct stop_term
     return order_is_blocked_on(core, member, terms, NULL, d);
 }
 
+/* A primary needs its standbys for as long as it takes writes, so they wait for its demotion too.
+ */
+static bool awaits_demotion(const struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    if (s->active == NONE || !ledger_has_role(s, s->active))
+        return false;
+    int32_t node = core_member(core, s->active)->node;
+    struct decision unused;
+    return s->active == member ||
+           (replication_of(core, service) != NULL && node_is_reached(core_node(core, node)) &&
+            (s->is_stopped || order_find_going(core, service).service != NONE) &&
+            !decide_is_held(core, node, service, NULL, &unused));
+}
+
 static bool wants_halt(const struct core *core, int32_t member, struct decision *d)
 {
     const struct member *m = core_member(core, member);
     int64_t again_ms = ledger_instance_of(core, member)->halt_again_ms;
     struct decision held = *d;
     if (ledger_is_unstarted(core, member) || !has_reason(core, member, d) ||
-        ledger_has_role(core_service(core, m->service), member))
+        awaits_demotion(core, member))
         return false;
     struct going going = order_find_going_on(core, m->service, m->node);
     bool is_automatic = d->rule != RULE_ORDERED || going.service == NONE || going.is_gone;
@@ -169,12 +187,8 @@ static enum action halt(const struct core *core, int32_t member, struct decision
     return ACTION_END_RESTART;
 }
 
-static enum action launch(const struct core *core, int32_t member, bool is_automatic,
-                          struct decision *d);
-
 /* Clients would otherwise return to an address that is about to move, and lose it once more. */
-static bool lets_heir_start(const struct core *core, int32_t member, bool is_automatic,
-                            struct decision *d)
+static bool lets_heir_start(const struct core *core, int32_t member, struct decision *d)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
@@ -185,11 +199,9 @@ static bool lets_heir_start(const struct core *core, int32_t member, bool is_aut
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *other = core_member(core, i);
-        struct decision unused = {.wake_ms = NEVER_MS};
         if (i == member || (place == NONE ? !core_node(core, m->node)->in_maintenance : i != place))
             continue;
-        if (ledger_is_busy(other) || (ledger_instance_of(core, i)->is_halted &&
-                                      launch(core, i, is_automatic, &unused) == ACTION_LAUNCH)) {
+        if (ledger_is_busy(other) || order_awaits_launch(core, i)) {
             rule_decide(d, NULL, RULE_BUSY, "waiting for its start on %s",
                         core_node(core, other->node)->name);
             return true;
@@ -211,7 +223,7 @@ static enum action launch(const struct core *core, int32_t member, bool is_autom
     }
     return is_allowed(core, member, is_automatic, d) &&
                    command_limit_has_room(core, m->node, NULL, d) &&
-                   !lets_heir_start(core, member, is_automatic, d)
+                   !lets_heir_start(core, member, d)
                ? ACTION_LAUNCH
                : ACTION_NONE;
 }

@@ -79,20 +79,21 @@ static bool is_one_of_many(struct wish *w)
 /* What the group provides itself comes along. */
 static bool lacks_base(struct wish *w)
 {
+    int32_t node = core_member(w->core, w->target)->node;
     for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
-        struct missing missing = order_find_missing_without_group(
-            w->core, i, core_member(w->core, w->target)->node, w->d);
+        struct missing missing = order_find_missing_without_group(w->core, i, node, w->d);
         bool is_harmed =
             i == w->service ||
             (core_service(w->core, i)->active != NONE && service_of(w)->active != NONE &&
              w->target != service_of(w)->active && cause_urgency(w->rule) != MOVE_FAILURE);
-        /* Its own move can share the interruption that follows the hook of the other one. */
-        bool awaits_hook = missing.service != NONE && cause_has(w->rule, MOVE_MAY_STAY) &&
-                           ledger_awaited(core_service(w->core, missing.service)) == COMMAND_HOOK;
-        if (awaits_hook) {
+        /* Its own move can share the interruption that is to come. */
+        if (missing.is_coming && cause_has(w->rule, MOVE_MAY_STAY) &&
+            order_find_going(w->core, i).service == NONE) {
             order_explain_missing(w->core, missing.service, RULE_WAITING, w->trace, w->d);
             return true;
         }
+        /* It would lose this place at once while what it requires has none. */
+        missing.is_coming &= !order_find_going_on(w->core, i, node).is_gone;
         if (missing.service == NONE || missing.is_coming || !is_harmed ||
             !service_has_stop(core_service(w->core, i)) ||
             (i != w->service && dependency_head(w->core, missing.service) == w->service))
@@ -181,6 +182,26 @@ static bool awaits_commands(struct wish *w)
     return activity_moves_by_command(service_of(w)) &&
            order_find_going(w->core, w->service).service == NONE &&
            !command_limit_has_room(w->core, core_member(w->core, w->target)->node, w->trace, w->d);
+}
+
+/* Instances that were started together pass their checks in any order. */
+static bool awaits_better_instance(struct wish *w)
+{
+    enum { FIRST_RESULT_MS = 1000 };
+    const struct service *s = service_of(w);
+    const struct member *target = core_member(w->core, w->target);
+    int64_t due_ms = ledger_instance_of(w->core, w->target)->restarted_ms + FIRST_RESULT_MS;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->is_clone; i++) {
+        const struct member *m = core_member(w->core, i);
+        if (!ledger_is_busy(m) || !order_awaits_launch(w->core, i) ||
+            m->priority <= target->priority || i == s->active || w->core->at_ms >= due_ms)
+            continue;
+        rule_wake(w->d, due_ms);
+        rule_decide(w->d, w->trace, RULE_WAITING, "waiting for its start on %s",
+                    core_node(w->core, m->node)->name);
+        return true;
+    }
+    return false;
 }
 
 static bool awaits_handovers(struct wish *w)
@@ -296,6 +317,7 @@ static const struct {
     {HOLD_MOVES, 0, has_no_moves, has_no_address_moves},
     {HOLD_HOLD_DOWN, 0, is_held_down, has_just_moved},
     {HOLD_COMMANDS, WITH_TARGET, awaits_commands, NULL},
+    {HOLD_COMMANDS, WITH_CHANGE, awaits_better_instance, NULL},
     {HOLD_HANDOVERS, WITH_BOTH, awaits_handovers, NULL},
     {HOLD_NODE_BUDGET, WITH_CHANGE, has_left_many_nodes, has_left_many_nodes},
     {HOLD_DATA, WITH_TARGET, would_lose_data, NULL},

@@ -171,6 +171,13 @@ static bool await_users(struct move *m)
 
 /* ---------------------------------------------------------------- the old instance */
 
+/* Its start has failed, but it has begun to serve since then, which is worth more than its stop. */
+static bool has_started_after_all(const struct move *m)
+{
+    return m->s->run == RUN_ACTIVE && ledger_has_failed_start(m->s) && works(m, m->goal.origin) &&
+           core_member(m->core, m->goal.origin)->checks != NONE;
+}
+
 /* Returns the step that ends the old instance without the word of its node. */
 static enum action choose_force(const struct move *m)
 {
@@ -178,7 +185,8 @@ static enum action choose_force(const struct move *m)
     if (m->s->fencing == FENCING_NONE || ledger_instance_of(m->core, m->goal.origin)->is_declared)
         return ACTION_ASSUME_STOP;
     if (node_is_reached(core_node(m->core, node)) &&
-        (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m)))
+        (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m) ||
+         has_started_after_all(m)))
         return ACTION_KEEP;
     /* No other member is promoted next to one that is seen to run, even behind closed ports. */
     bool needs_fence = node_is_reached(core_node(m->core, node)) && fence_can(m->core, node);
@@ -228,6 +236,25 @@ static bool stop(struct move *m)
     return take(m, has_instance ? ACTION_STOP : ACTION_SKIP_STOP, "");
 }
 
+/* A stop that got no answer may be at work until its timeout, so neither the goal nor the instance
+ * can be taken back before that. It is sent again as soon as the node is back. */
+static bool await_answer(struct move *m)
+{
+    const struct node *node = core_node_of(m->core, m->goal.origin);
+    int64_t sent_ms = core_service_more(m->core, m->s)->stop_sent_ms;
+    int64_t end_ms = move_stop_end_ms(m->core, m->s);
+    if (sent_ms == 0 || !service_has_stop(m->s) || node_is_being_fenced(node) ||
+        (m->command.kind == COMMAND_STOP && !m->is_late))
+        return false;
+    if (node_is_reached(node))
+        return node->reach_since_ms > sent_ms &&
+               take(m, m->core->at_ms < end_ms ? ACTION_STOP : ACTION_CLEAR, "");
+    if (m->core->at_ms >= end_ms || choose_force(m) != ACTION_KEEP)
+        return false;
+    rule_wake(m->d, end_ms);
+    return true;
+}
+
 /* A node that has come back before it was ended is asked after all, and so is one whose fencing
  * is held or fails. */
 static bool enforce_stop(struct move *m)
@@ -241,11 +268,8 @@ static bool enforce_stop(struct move *m)
                     m->command.id == 0 ? "the stop has failed" : "no answer in time");
     if (node_is_being_fenced(node))
         return true;
-    /* While an unanswered stop may still be at work, it is too late to change the goal. */
-    bool may_work = ledger_instance_of(m->core, m->goal.origin)->doubted_ms == m->goal.since_ms &&
-                    m->core->at_ms < m->goal.since_ms + service_settings(m->s)->stop_timeout_ms;
     if (node_is_reached(node) && node->reach_since_ms >= m->goal.since_ms)
-        return take(m, may_work ? ACTION_STOP : ACTION_CLEAR, "");
+        return take(m, ACTION_CLEAR, "");
     if (m->command.kind == COMMAND_FENCE && choose_force(m) == ACTION_KEEP)
         return take(m, ACTION_KEEP, "its node can no longer be switched off, or need not be");
     if (m->command.kind != COMMAND_FENCE || !node_is_reached(node))
@@ -343,16 +367,25 @@ static bool await_earlier(struct move *m)
     return wait_for_others(m);
 }
 
-/* A promotion needs an instance that runs, with the active definition if that is possible. */
+/* A promotion needs an instance that runs, with the active definition if that is possible. Clients
+ * do not wait long for one if another is fit. */
 static bool await_instance(struct move *m)
 {
     const struct member *target = core_member(m->core, m->goal.member);
+    const char *name = core_node(m->core, target->node)->name;
     if (!m->s->is_clone || !m->s->can_promote)
         return false;
     if (!ledger_is_busy(target) && !ledger_instance_of(m->core, m->goal.member)->is_halted)
         return false;
-    rule_decide(m->d, NULL, RULE_WAITING, "waiting for its start on %s",
-                core_node(m->core, target->node)->name);
+    int64_t slow_ms = ledger_instance_of(m->core, m->goal.member)->restarted_ms + QUICK_START_MS;
+    if (ledger_running(target) == COMMAND_CONFIRM && !m->follows &&
+        fit_best(m->core, m->service, m->goal.member) != NONE) {
+        rule_wake(m->d, slow_ms);
+        rule_decide(m->d, NULL, RULE_NO_CANDIDATE, "it does not work on %s yet", name);
+        if (m->core->at_ms >= slow_ms)
+            return abandon(m);
+    }
+    rule_decide(m->d, NULL, RULE_WAITING, "waiting for its start on %s", name);
     return ledger_is_busy(target) || target->rule == RULE_BUSY ? wait_for_others(m) : abandon(m);
 }
 
@@ -421,6 +454,18 @@ static bool grant(struct move *m)
     return true;
 }
 
+/* DATA-FIRST: a member that has become the primary may have writes that no other one has. */
+static bool judge_promotion(struct move *m)
+{
+    const struct replication *r = replication_of(m->core, m->service);
+    if (m->command.kind != COMMAND_COMPARE)
+        return false;
+    if (move_has_promoted(m->core, m->service))
+        return take(m, ACTION_GRANT, "");
+    return (r != NULL && !r->is_answered && !m->is_late) ||
+           take(m, ACTION_GIVE_UP, "its promotion has failed");
+}
+
 static bool start(struct move *m)
 {
     if (m->goal.progress == GOAL_BETWEEN)
@@ -477,6 +522,7 @@ static const struct {
     {AT(SET), check_reason},
     {AT(SET) | AT(LEAVING), leave_lost_node},
     {AT(SET), stop},
+    {AT(LEAVING), await_answer},
     {AT(LEAVING), enforce_stop},
     {AT(BETWEEN), stop_again},
     {AT(BETWEEN), release},
@@ -490,6 +536,7 @@ static const struct {
     {AT(BETWEEN), arm},
     {AT(STARTING) | AT(STARTED) | AT(SERVING), leave_fenced_target},
     {AT(BETWEEN) | AT(STARTED), grant},
+    {AT(STARTING), judge_promotion},
     {AT(BETWEEN) | AT(STARTING), start},
     {AT(STARTED) | AT(SERVING), confirm},
 };
@@ -504,7 +551,8 @@ enum action plan_move(const struct core *core, int32_t service, struct rule_trac
                      .goal = ledger_goal(s),
                      .command = ledger_move_command(s),
                      .d = d};
-    m.is_late = core->at_ms >= m.command.deadline_ms;
+    m.is_late = core->at_ms >= m.command.deadline_ms ||
+                (m.command.kind == COMMAND_STOP && m.command.id == 0);
     m.follows = dependency_head(core, service) != service &&
                 (m.goal.rule == RULE_TOGETHER || m.goal.rule == RULE_ORDERED);
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++)

@@ -26,11 +26,29 @@ static int32_t find_need(const struct core *core, int32_t user, int32_t base, in
     return find_need(core, between, base, node);
 }
 
+/* Any member will do, so the need is for the one that will last longest. */
+static int32_t find_last(const struct core *core, const struct service *s)
+{
+    int32_t last = NEEDS_ANY;
+    for (int32_t i = s->member_first, best = -1; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        bool works = m->verdict <= STATE_WARNING && !node_is_unreachable(core_node_of(core, i));
+        int32_t rank = !ledger_is_interrupted(core, i)      ? (works ? 4 : 0)
+                       : ledger_running(m) == COMMAND_CLEAR ? 2 + works
+                                                            : 1;
+        last = rank > best ? i : last;
+        best = rank > best ? rank : best;
+    }
+    return last;
+}
+
 /* Most services are needed as a whole by all, which takes no search. */
 int32_t need_of(const struct core *core, int32_t user, int32_t base, int32_t node)
 {
-    return dependency_may_be_local(core_service(core, base)) ? find_need(core, user, base, node)
-                                                             : NEEDS_WHOLE;
+    if (!dependency_may_be_local(core_service(core, base)))
+        return NEEDS_WHOLE;
+    int32_t need = find_need(core, user, base, node);
+    return need == NEEDS_ANY && node != NONE ? find_last(core, core_service(core, base)) : need;
 }
 
 int32_t need_of_active(const struct core *core, int32_t user, int32_t base)

@@ -7,7 +7,7 @@
 /* What an instance needs of a service beneath it, if that is not one member. */
 enum {
     NEEDS_WHOLE = NONE,
-    NEEDS_ANY = -2, /* It depends on a node that is still to be chosen, or on several. */
+    NEEDS_ANY = -2, /* It depends on a node that is still to be chosen. */
 };
 
 /* Returns what the instance of `user` on this node needs of `base`, directly or not. */

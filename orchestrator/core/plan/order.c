@@ -70,21 +70,15 @@ static int32_t next_instance(const struct core *core, int32_t user, int32_t base
 
 /* ---------------------------------------------------------------- restarts */
 
-static bool is_interrupted(const struct core *core, int32_t member)
-{
-    enum command_kind kind = ledger_running(core_member(core, member));
-    return kind == COMMAND_CLEAR || kind == COMMAND_RESTART || ledger_is_halting(core, member);
-}
-
 bool order_has_enough(const struct core *core, const struct service *s, int32_t except)
 {
     uint32_t count = dependency_count_working(core, s), unreached = 0;
     bool stops_any = except != NONE;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && count > 0; i++) {
         const struct node *node = core_node_of(core, i);
-        bool is_out = i == except || is_interrupted(core, i) || node_is_off(node) ||
+        bool is_out = i == except || ledger_is_interrupted(core, i) || node_is_off(node) ||
                       (ledger_instance_of(core, i)->failed_halts > 0 && node_is_unreachable(node));
-        stops_any |= is_interrupted(core, i);
+        stops_any |= ledger_is_interrupted(core, i);
         count -= core_member(core, i)->verdict <= STATE_WARNING && is_out;
         unreached +=
             core_member(core, i)->verdict <= STATE_WARNING && !is_out && node_is_unreachable(node);
@@ -104,7 +98,7 @@ bool order_is_needed(const struct core *core, int32_t member)
 int32_t order_find_restarted(const struct core *core, const struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (is_interrupted(core, i) && order_is_needed(core, i))
+        if (ledger_is_interrupted(core, i) && order_is_needed(core, i))
             return i;
     return NONE;
 }
@@ -169,7 +163,7 @@ struct going order_find_going_on(const struct core *core, int32_t service, int32
         if (local == NEEDS_ANY)
             continue;
         int32_t restarted = local != NONE ? local : order_find_restarted(core, s);
-        if (local != NONE ? !is_interrupted(core, local)
+        if (local != NONE ? !ledger_is_interrupted(core, local)
                           : restarted == NONE && !is_leaving(core, s) && !is_gone(s))
             continue;
         bool is_nowhere = local == NONE && is_gone(s);

@@ -38,6 +38,10 @@ bool reason_is_not_apart(struct look *l);
 bool reasons_await_instances(const struct core *core, int32_t service, struct rule_trace *trace,
                              struct decision *d);
 
+/* Settles the decision if a service that has to be apart from this group may turn out to run. */
+bool reasons_await_rival(const struct core *core, int32_t head, struct rule_trace *trace,
+                         struct decision *d);
+
 /* Rule 19 for a member whose checks need SSH, and whose node has no lease that would expire. */
 bool reasons_is_silent(const struct core *core, int32_t member, bool has_lease, struct decision *d);
 

@@ -84,19 +84,26 @@ bool reason_is_in_place(struct look *l)
     return true;
 }
 
-/* Returns a service that has to be apart from this group, and may turn out to run already. */
-static int32_t find_unlocated_rival(const struct core *core, int32_t head)
+bool reasons_await_rival(const struct core *core, int32_t head, struct rule_trace *trace,
+                         struct decision *d)
 {
-    for (int32_t own = head; own != NONE; own = dependency_next_of_group(core, head, own)) {
+    int64_t end_ms = fit_waiting_end_ms(core, core_service(core, head));
+    for (int32_t own = head; own != NONE && core->at_ms < end_ms;
+         own = dependency_next_of_group(core, head, own)) {
         const struct service *s = core_service(core, own);
         for (int32_t m = s->member_first; m < s->member_first + s->member_count && s->is_apart; m++)
             for (int32_t i = core_node_of(core, m)->members; i != NONE;
-                 i = core_member(core, i)->next_on_node)
-                if (dependency_is_apart(core, own, core_member(core, i)->service) &&
-                    findings_are_pending(core, i))
-                    return core_member(core, i)->service;
+                 i = core_member(core, i)->next_on_node) {
+                int32_t rival = core_member(core, i)->service;
+                if (!dependency_is_apart(core, own, rival) || !findings_are_pending(core, i))
+                    continue;
+                rule_wake(d, end_ms);
+                rule_decide(d, trace, RULE_WAITING, "finding out where %s runs",
+                            service_name(core_service(core, rival)));
+                return true;
+            }
     }
-    return NONE;
+    return false;
 }
 
 bool reason_has_no_place(struct look *l)
@@ -117,13 +124,8 @@ bool reason_has_no_place(struct look *l)
                     node->name);
         return true;
     }
-    int32_t rival = l->core->at_ms < end_ms ? find_unlocated_rival(l->core, l->service) : NONE;
-    if (rival != NONE) {
-        rule_wake(l->d, end_ms);
-        rule_decide(l->d, l->trace, RULE_WAITING, "finding out where %s runs",
-                    service_name(core_service(l->core, rival)));
+    if (reasons_await_rival(l->core, l->service, l->trace, l->d))
         return true;
-    }
     rule_pass(l->trace, RULE_WAITING, "all members have been checked");
     int32_t last = ledger_was_moved_by(l->s, RULE_STOPPED) ? ledger_goal(l->s).origin : NONE;
     if (last != NONE && core_is_fit(l->core, last, NULL) && fit_is_ready(l->core, last))

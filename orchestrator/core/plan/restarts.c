@@ -150,9 +150,9 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
         return end(d, "it does not serve yet after the restart");
     if (node_is_unreachable(core_node(core, m->node)))
         return end(d, "its node is no longer reachable");
-    bool is_stopped_anyway =
-        s->is_stopped || ((s->active == member || s->is_clone) &&
-                          order_find_going_on(core, m->service, m->node).service != NONE);
+    bool is_stopped_anyway = s->is_stopped || ledger_needs_stop(core, member) ||
+                             ((s->active == member || s->is_clone) &&
+                              order_find_going_on(core, m->service, m->node).service != NONE);
     return is_stopped_anyway ? end(d, "") : ACTION_NONE;
 }
 

@@ -30,17 +30,17 @@ static bool can_follow(const struct core *core, int32_t service)
     bool is_asked =
         ledger_was_moved_by(core_service(core, dependency_head(core, service)), RULE_OPERATOR);
     return place != NONE && place != s->active && !ledger_has_failed_stop(s) &&
-           (is_asked || pause_of(core, service) == NULL) && core_is_fit(core, place, NULL);
+           (is_asked || pause_of(core, service) == NULL) &&
+           (core_is_fit(core, place, NULL) ||
+            (ledger_is_busy(core_member(core, place)) && order_awaits_launch(core, place)));
 }
 
 static bool has_lost_role(const struct core *core, int32_t member)
 {
-    int32_t service = core_member(core, member)->service;
-    const struct replication *r = replication_of(core, service);
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
     return probe_has_lost_role(core, member) || role_lease_has_expired(core, member) ||
-           replication_is_read_only(core, service) ||
-           (r != NULL && ledger_has_failed_stop(core_service(core, service)) &&
-            replication_replica(core, r, member)->position.role == POSITION_STANDBY);
+           (r != NULL && (replication_replica(core, r, member)->position.role == POSITION_STANDBY ||
+                          (r->has_led && r->seen.role == POSITION_STANDBY)));
 }
 
 /* The checks of a lost node may pass for a whole interval after that. */
@@ -92,9 +92,7 @@ static int64_t proven_from_ms(const struct core *core, int32_t member)
 static int64_t trusted_from_ms(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
     const struct node *node = core_node(core, m->node);
-    bool is_adopted = ledger_was_moved_by(s, RULE_IN_PLACE) && node->former_boot == 0;
     const struct replication *r = replication_of(core, m->service);
     if (!m->is_known || (m->verdict == STATE_UNKNOWN && core->at_ms < core->leads_ms + PLACING_MS))
         return core->leads_ms + PLACING_MS;
@@ -109,11 +107,23 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
         core->gaps.count > 0 &&
         age_may_exceed(core->gaps.list[core->gaps.count - 1].length, RETURN_MS))
         return core->leads_ms + GREETING_MS;
-    if (is_adopted || s->since_ms >= node->reach_since_ms)
+    if (ledger_arrival_ms(core, member) >= node->reach_since_ms)
         return 0;
     if (m->verdict == STATE_UNKNOWN)
         return node->reach_since_ms + JUDGED_MAX_MS;
     return m->since_ms >= node->reach_since_ms ? 0 : node->reach_since_ms + RETURN_MS;
+}
+
+/* On a node that cannot be reached, only a check from outside says anything, and nothing shows
+ * whether a primary that has failed in the meantime has come back as a standby. */
+static bool is_seen_from_outside(const struct core *core, const struct member *m)
+{
+    const struct replication *r = replication_of(core, m->service);
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        if (!core_check(core, i)->runs_on_node && health_serves(health_of_check(core, i)) &&
+            (r == NULL || core_check(core, i)->since_ms <= r->seen_ms))
+            return true;
+    return m->checks == NONE;
 }
 
 static enum supply judge_member(const struct core *core, int32_t member, struct decision *d)
@@ -121,8 +131,8 @@ static enum supply judge_member(const struct core *core, int32_t member, struct 
     const struct member *m = core_member(core, member);
     const struct member_more *more = core_member_more(core, m);
     const struct node *node = core_node(core, m->node);
-    bool is_in_doubt = (m->verdict == STATE_UNKNOWN && !health_has_passing_check(core, m)) ||
-                       ledger_has_failed_stop(core_service(core, m->service));
+    bool is_in_doubt =
+        !is_seen_from_outside(core, m) || ledger_has_failed_stop(core_service(core, m->service));
     if (more->instance.is_halted && !ledger_is_busy(m))
         return m->rule == RULE_ORDERED || m->rule == RULE_BUSY ? SUPPLY_COMING : SUPPLY_LACKING;
     if (ledger_is_busy(m) && (ledger_running(m) != COMMAND_CONFIRM || more->is_restart_doubtful ||
@@ -185,16 +195,6 @@ static enum supply judge_local(const struct core *core, int32_t member, struct d
                                                        : judge_member(core, member, d);
 }
 
-static enum supply judge_any(const struct core *core, const struct service *s, struct decision *d)
-{
-    enum supply best = SUPPLY_LACKING;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        enum supply own = judge_local(core, i, d);
-        best = own < best ? own : best;
-    }
-    return best;
-}
-
 /* Within a group, a required service is of no use on another node. */
 static struct missing find_missing(const struct core *core, int32_t service, int32_t node,
                                    bool needs_group, struct decision *d)
@@ -205,11 +205,9 @@ static struct missing find_missing(const struct core *core, int32_t service, int
     for (int32_t i; (i = tie_walk_next(&walk)) != NONE;) {
         int32_t local =
             core_service(core, i)->is_stopped ? NEEDS_WHOLE : need_of(core, service, i, node);
-        if (local == NEEDS_ANY && node == NONE)
+        if (local == NEEDS_ANY)
             continue;
-        enum supply supply = local == NEEDS_ANY ? judge_any(core, core_service(core, i), d)
-                             : local != NONE    ? judge_local(core, local, d)
-                                                : judge_supply(core, i, d);
+        enum supply supply = local != NONE ? judge_local(core, local, d) : judge_supply(core, i, d);
         if (supply == SUPPLY_THERE && needs_group && local == NONE &&
             !core_service(core, service)->is_clone &&
             dependency_head(core, i) == dependency_head(core, service) &&
@@ -267,7 +265,8 @@ bool order_awaits_launch(const struct core *core, int32_t member)
         return s->is_clone && ledger_is_busy(m) && m->rule == RULE_ORDERED;
     if ((!ledger_instance_of(core, member)->is_halted && !ledger_is_unstarted(core, member)) ||
         node_standing(core_node(core, m->node)) != STANDING_USABLE ||
-        pause_of(core, m->service) != NULL)
+        pause_of(core, m->service) != NULL ||
+        decide_is_held(core, m->node, m->service, NULL, &unused))
         return false;
     struct missing missing = order_find_missing(core, m->service, m->node, &unused);
     if (missing.service == NONE || missing.is_coming)

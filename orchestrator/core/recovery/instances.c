@@ -142,7 +142,7 @@ static bool awaits_probe(const struct core *core, int32_t service, struct rule_t
                          struct decision *d)
 {
     FOR_EACH_MEMBER (core_service(core, service), i) {
-        if (!findings_await_probe(core, i))
+        if (!findings_await_probe(core, i) && !probe_follows_launch(core, i))
             continue;
         rule_decide(d, trace, RULE_WAITING, "finding out what runs on %s",
                     core_node_of(core, i)->name);

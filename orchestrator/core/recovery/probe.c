@@ -391,6 +391,21 @@ void probe_note_start(struct core *core, int32_t member, struct effects *effects
         core_change_member(core, core_member(core, member))->instance.booted_ms = 0;
 }
 
+void probe_note_launch(struct core *core, int32_t member)
+{
+    int32_t service = core_member(core, member)->service;
+    const struct service *s = core_service(core, service);
+    if (s->can_promote && s->active == NONE && probe_applies(core, service) &&
+        probe_of(core, member)->monitor == MONITOR_AGENT && probe_of(core, member)->order == 0)
+        change(core, member)->due_ms = core->at_ms;
+}
+
+bool probe_follows_launch(const struct core *core, int32_t member)
+{
+    const struct member_probe *p = probe_of(core, member);
+    return p->order != 0 && p->begun_ms == ledger_instance_of(core, member)->restarted_ms;
+}
+
 void probe_note_address(struct core *core, int32_t member, bool has_address)
 {
     if (core->rules < RULES_PROBE || probe_of(core, member)->has_address == has_address)
@@ -404,9 +419,14 @@ void probe_note_address(struct core *core, int32_t member, bool has_address)
 }
 
 /* Commands such as "nginx -s stop" fail if nothing runs. One that hangs may have met an instance
- * that hangs, too. */
+ * that hangs, too, and the checks of one that runs also fail without what it requires. */
 static bool has_found_nothing(const struct core *core, int32_t member, const struct fact *stop)
 {
+    int32_t service = core_member(core, member)->service;
+    for (int32_t i = NONE; core->rules >= RULES_PLANNER &&
+                           (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
+        if (!dependency_is_up(core, i))
+            return false;
     return probe_of(core, member)->monitor == MONITOR_NONE &&
            probe_of(core, member)->instance == INSTANCE_POSSIBLE &&
            probe_read_checks(core, member) == SIGNS_FAIL && stop->outcome.result == RESULT_FAILED &&

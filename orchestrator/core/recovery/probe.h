@@ -41,6 +41,9 @@ void probe_note_halt(struct core *core, int32_t member);         /* of an instan
 /* A check has failed, although something has accepted its connection. */
 void probe_note_answer(struct core *core, int32_t member);
 void probe_note_start(struct core *core, int32_t member, struct effects *effects);
+/* An instance was started before any promotion, and may have kept the role of its last run. */
+void probe_note_launch(struct core *core, int32_t member);
+bool probe_follows_launch(const struct core *core, int32_t member);
 void probe_note_address(struct core *core, int32_t member, bool has_address);
 /* The fact is the outcome of a stop on this standby, or a request that declares it stopped. */
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f);

@@ -29,8 +29,9 @@ static int32_t find_place(const struct core *core, const struct service *s)
 {
     enum command_kind awaited = ledger_awaited(s);
     int32_t member = ledger_progress(s) == GOAL_BETWEEN ? s->target : s->active;
+    bool is_unchosen = awaited == COMMAND_COMPARE && ledger_progress(s) == GOAL_BETWEEN;
     if (member == NONE || s->is_observed || awaited == COMMAND_ISOLATE ||
-        awaited == COMMAND_RELEASE || awaited == COMMAND_COMPARE || ledger_is_waiting(s))
+        awaited == COMMAND_RELEASE || is_unchosen || ledger_is_waiting(s))
         return NONE;
     return core_member(core, member)->node;
 }

@@ -157,6 +157,19 @@ static bool has_answered(const struct judge *j, int32_t member)
                 POSITION_UNKNOWN);
 }
 
+/* A copy that had branched off before the promotion, and has not rejoined, has confirmed nothing.
+ */
+static bool is_outsider(const struct judge *j, int32_t member)
+{
+    const struct replica *replica = replication_replica(j->core, j->r, member);
+    struct position common = replica->position;
+    if (j->core->rules < RULES_PLANNER || replica->rejoin_tries == 0 || !j->r->floor.is_known ||
+        !position_has_diverged(&common, &j->r->seen))
+        return false;
+    position_keep_common(&common, &j->r->seen);
+    return position_missing(&j->r->floor, &common) == 0;
+}
+
 /* Each acknowledged write is on k of the n standbys, so any n - k + 1 of them include one that has
  * it. Which ones confirmed it does not matter: that holds for ANY k as for FIRST k. */
 static bool has_acknowledged(const struct judge *j, int32_t candidate, struct finding *f)
@@ -168,7 +181,7 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
     for (int32_t i = j->first; i < j->end; i++) {
         bool is_final =
             !j->is_detached || replication_replica(j->core, r, i)->link == LINK_DETACHED;
-        witnesses += i != j->primary && is_witness(j, i) && is_final;
+        witnesses += i != j->primary && ((is_witness(j, i) && is_final) || is_outsider(j, i));
         is_unanimous &= i == j->primary || has_answered(j, i);
     }
     if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
@@ -394,10 +407,20 @@ void promotion_choose(const struct core *core, const struct replication *r,
 
 /* ---------------------------------------------------------------- before a move */
 
+/* A primary that was stopped while it worked still has everything, so its start loses nothing. */
+static bool has_rested(const struct core *core, const struct service *s)
+{
+    const struct replication *r = replication_of(core, (int32_t)(s - core_service(core, 0)));
+    return core->rules >= RULES_PLANNER && r->is_planned && s->from != NONE &&
+           (ledger_was_moved_by(s, RULE_STOPPED) || ledger_was_moved_by(s, RULE_ORDERED)) &&
+           node_is_reached(core_node_of(core, s->from)) && promotion_has_final(core, r) &&
+           core_member(core, s->from)->verdict != STATE_CRITICAL;
+}
+
 bool promotion_is_planned(const struct core *core, const struct service *s)
 {
     if (s->active == NONE)
-        return false;
+        return has_rested(core, s);
     const struct member *m = core_member(core, s->active);
     const struct node *node = core_node(core, m->node);
     return m->verdict != STATE_CRITICAL && node_is_reached(node) &&
@@ -457,7 +480,8 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
                                     .except = s->active,
                                     .is_planned = promotion_is_planned(core, s)};
     /* An outage of its group is worth an earlier try, which hold_down paces. */
-    bool is_outage = core->rules >= RULES_PLANNER && cause_urgency(cause) == MOVE_FAILURE;
+    bool is_outage =
+        core->rules >= RULES_PLANNER && (cause_urgency(cause) == MOVE_FAILURE || s->active == NONE);
     if (terms.is_planned && !is_outage && r->retry_ms > core->at_ms) {
         rule_wake(d, r->retry_ms);
         rule_decide(d, trace, RULE_NEWEST_DATA,

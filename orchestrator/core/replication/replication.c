@@ -345,6 +345,16 @@ static void note_new_history(struct replication *r, const char *text, const stru
         r->seen = r->floor = *now;
 }
 
+/* A primary that has become a standby shows where it has ended, which outlasts its crash. It was
+ * not read as a primary, so seen_ms still shows whether its node has been away since then. */
+static void store_final(const struct core *core, struct replication *r, const struct position *p,
+                        int64_t age_ms)
+{
+    if (core->rules >= RULES_PLANNER && r->has_led && p->is_known && p->role == POSITION_STANDBY &&
+        core->at_ms - age_ms >= r->seen_ms && position_missing(p, &r->seen) == 0)
+        set_seen(core, r, p, r->seen_ms, age_ms);
+}
+
 static void apply_member(struct core *core, struct replication *r, const struct fact *f,
                          const struct member_position *report, struct effects *effects)
 {
@@ -357,6 +367,8 @@ static void apply_member(struct core *core, struct replication *r, const struct 
     store_position(core, replica, report);
     if (core->rules >= RULES_ISOLATION && replica->position.is_known)
         replica->boots_as_standby = position_boots_as_standby(report->position);
+    if (member == replication_primary(core, r))
+        store_final(core, r, &replica->position, f->positions.age_ms);
     if (member != s->active)
         return;
     /* Core time stands still without a leader, while promises let a leased primary write on. */

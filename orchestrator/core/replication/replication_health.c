@@ -107,8 +107,16 @@ static void end_cut_off(const struct core *core, struct replication *r)
     r->cut_off_ms = 0;
 }
 
-/* Clients lose the primary with its last address, or with the armed lease of its role. Promises and
- * the long leases of a stop can keep either for long after the controllers have lost its node. */
+static bool is_dead(const struct core *core, const struct replication *r, int32_t primary)
+{
+    const struct node *node = core_node_of(core, primary);
+    return node_is_off(node) ||
+           (node_is_reached(node) && core_member(core, primary)->verdict == STATE_CRITICAL &&
+            !position_of(core, r, primary)->is_known);
+}
+
+/* Clients lose the primary with its process, its last address, or the armed lease of its role.
+ * Promises and the long leases of a stop can keep those for long after its node was lost. */
 static void note_cut_off(const struct core *core, struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
@@ -128,7 +136,7 @@ static void note_cut_off(const struct core *core, struct replication *r)
             is_stopped = is_its && !is_held && vip->role.arming >= ARMING_DONE;
         }
     }
-    if (is_stopped || (has_any && !has_address))
+    if (is_stopped || (has_any && !has_address) || is_dead(core, r, primary))
         r->cut_off_ms = r->cut_off_ms == 0 ? core->at_ms : r->cut_off_ms;
     else if (r->cut_off_ms != 0 &&
              (s->fencing != FENCING_LEASE || has_role || r->cut_off_ms < r->seen_ms))

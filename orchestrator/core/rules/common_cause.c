@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/common_cause.h"
 
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/state/stale.h"
@@ -228,14 +229,21 @@ static void count_failures(struct core *core)
         core->many_until_ms = last_ms + MANY_HOLD_MS;
 }
 
-static bool has_other_failure(const struct core *core, const struct node *node, int32_t base)
+static bool requires_group(const struct core *core, int32_t service, int32_t head)
+{
+    int32_t i = head;
+    while (i != NONE && (i == service || tie_walk_find_first(core, service, i) == NONE))
+        i = dependency_next_of_group(core, head, i);
+    return i != NONE;
+}
+
+static bool has_other_failure(const struct core *core, const struct node *node, int32_t head)
 {
     int64_t from_ms = core->many_until_ms - MANY_HOLD_MS - MANY_WINDOW_MS;
     for (int32_t i = node->members; i != NONE && node_is_reached(node);
          i = core_member(core, i)->next_on_node) {
-        int32_t service = core_member(core, i)->service;
         if (common_cause_fall_ms(core, i) > from_ms &&
-            (service == base || tie_walk_find_first(core, service, base) == NONE))
+            !requires_group(core, core_member(core, i)->service, head))
             return true;
     }
     return !node_is_reached(node) && node->failed_ms > from_ms;
@@ -244,10 +252,10 @@ static bool has_other_failure(const struct core *core, const struct node *node, 
 bool common_cause_is_service(const struct core *core, int32_t service)
 {
     uint32_t count = 0;
-    if (core->rules < RULES_PLANNER || service == NONE || !core_service(core, service)->has_users)
+    if (core->rules < RULES_PLANNER || service == NONE || !core_service(core, service)->is_tied)
         return false;
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++)
-        count += has_other_failure(core, core_node(core, i), service);
+        count += has_other_failure(core, core_node(core, i), dependency_head(core, service));
     return !are_many(core, count);
 }
 

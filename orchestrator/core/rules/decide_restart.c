@@ -104,8 +104,7 @@ static bool may_start_as_primary(const struct core *core, int32_t member)
 {
     const struct replication *r = replication_of(core, core_member(core, member)->service);
     return core->rules >= RULES_PLANNER && r != NULL && ledger_needs_stop(core, member) &&
-           !core_service(core, r->service)->is_clone &&
-           !replication_replica(core, r, member)->boots_as_standby;
+           !core_service(core, r->service)->is_clone;
 }
 
 const char *decide_restart_obstacle(const struct core *core, const struct rule_trace *trace,

@@ -82,7 +82,10 @@ void evidence_note_opinion(struct core *core, const struct opinion_change *chang
     bool is_repeated =
         newest == STATE_CRITICAL && check_vote(check) == STATE_CRITICAL &&
         !(core_member_more(core, m)->was_cut_off && may_be_of_network(change->cause));
-    bool has_recovered = m->verdict <= STATE_WARNING && m->since_ms == core->at_ms;
+    /* An old result of its node's checks would condemn it as soon as another member works. */
+    bool has_recovered =
+        m->verdict <= STATE_WARNING && m->since_ms == core->at_ms &&
+        (core->rules < RULES_EVIDENCE || core_node(core, m->node)->verdict != STATE_CRITICAL);
     /* Rules 40 and 43 read the causes, too, also those of a member that has become UNKNOWN. */
     if (m->verdict == STATE_CRITICAL || m->verdict == STATE_UNKNOWN)
         stale_service(core, m->service);

@@ -313,19 +313,21 @@ static bool is_found(const struct core *core, int32_t member)
 
 static bool has_room(const struct core *core, int32_t member, bool may_displace, char *reason);
 
-/* A dependant stops anyway while this service is down, so it gives up the last node for it. */
+/* A dependant stops anyway while this service is down, so it gives up the last node for it, or any
+ * node if the data decides. */
 static bool gives_way(const struct core *core, int32_t other, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
     const struct service *s = core_service(core, service);
     if (core->rules < RULES_PLANNER || !service_has_stop(core_service(core, other)) ||
-        core_service(core, other)->is_clone || pause_of(core, other) != NULL ||
-        tie_walk_find_first(core, other, service) == NONE ||
+        (core_service(core, other)->is_clone && !core_service(core, other)->can_promote) ||
+        pause_of(core, other) != NULL || tie_walk_find_first(core, other, service) == NONE ||
         (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL &&
          !node_is_unreachable(core_node_of(core, s->active))))
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (i != s->active && stands_alone(core, i, NULL) && has_room(core, i, false, NULL))
+        if (replication_of(core, service) == NULL && i != s->active &&
+            stands_alone(core, i, NULL) && has_room(core, i, false, NULL))
             return false;
     return true;
 }

@@ -34,7 +34,7 @@ void parting_note_service(struct core *core, int32_t service)
         !service_data(core, service).is_guarded ||
         (data_hold_applies(core, service) && !data_hold_may_restore(core, service)))
         return;
-    bool is_arriving = ledger_awaited(s) == COMMAND_START || ledger_awaited(s) == COMMAND_GRANT;
+    bool is_arriving = ledger_progress(s) == GOAL_STARTING || ledger_awaited(s) == COMMAND_GRANT;
     raise_stake(&core->parting,
                 is_arriving && s->from != s->target ? STAKE_PROMOTED : STAKE_SERVED);
     core->parting.is_serving = true;

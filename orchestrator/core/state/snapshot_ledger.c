@@ -37,7 +37,8 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     struct stop_request stop = core_service_more(core, s)->stop;
     bool is_resting = core_service_more(core, s)->is_resting;
     bool tells_roles = core_service_more(core, s)->tells_roles;
-    bool has_any = stop.since_ms != 0 || is_resting || tells_roles;
+    int64_t stop_sent_ms = core_service_more(core, s)->stop_sent_ms;
+    bool has_any = stop.since_ms != 0 || is_resting || tells_roles || stop_sent_ms != 0;
     visit_bool(v, &has_any);
     if (!has_any)
         return;
@@ -46,11 +47,13 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     visit_text(v, stop.reason, sizeof(stop.reason));
     visit_bool(v, &is_resting);
     visit_bool(v, &tells_roles);
+    visit_time(v, &stop_sent_ms);
     if (v->mode != VISIT_READ)
         return;
     core_change_service(core, s)->stop = stop;
     core_change_service(core, s)->is_resting = is_resting;
     core_change_service(core, s)->tells_roles = tells_roles;
+    core_change_service(core, s)->stop_sent_ms = stop_sent_ms;
 }
 
 struct visit snapshot_visit_ledger(struct visit v, struct core *core)

@@ -39,7 +39,7 @@ static bool is_unexplored(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
     if (s->rule == RULE_WAITING || s->rule == RULE_NONE)
-        return true;
+        return !ledger_is_waiting(s) || s->from == NONE;
     if (core->rules < RULES_PROBE || s->verdict != STATE_UNKNOWN || s->from != NONE)
         return false;
     if (ledger_awaited(s) == COMMAND_COMPARE || ledger_awaited(s) == COMMAND_ARM ||
