@@ -72,6 +72,24 @@ TEST(clients_do_not_wait_for_a_slow_start, .rows = CASES)
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 
+static void allow_long_restarts(struct core *core)
+{
+    service_settings(core_service(core, 0))->restart_timeout_ms = 90000;
+}
+
+TEST(nor_do_they_wait_for_a_slow_restart_command, .rows = CASES)
+{
+    draft.adjust = allow_long_restarts;
+    begin_case(_i);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_wait(&b, 3900);
+    ck_assert(!leaves("n1"));
+    bench_wait(&b, 100);
+    ck_assert_int_eq(leaves("n1"), _i == BY_DEFAULT);
+    bench_wait(&b, 80000);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
 static void add_backups(struct core *core)
 {
     for (int32_t node = N1; node <= N2; node++) {

@@ -40,6 +40,13 @@ void restart_begin_command(struct core *core, struct member *m)
     restart_set_step(core, m, STEP_RESTARTING, timeout_ms + ORDER_SLACK_MS);
 }
 
+int64_t restart_begin_ms(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return m->wake_ms - ORDER_SLACK_MS -
+           service_settings(core_service(core, m->service))->restart_timeout_ms;
+}
+
 void restart_note_decision(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -358,6 +365,8 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
     }
     if (m->step == STEP_RESTARTING) /* Its start may have taken place. */
         note_end_of_command(core, m, false);
+    if (m->step == STEP_RESTARTING && node_is_reached(core_node(core, m->node))) /* It goes on. */
+        core_change_member(core, m)->instance.restarted_ms = m->wake_ms - ORDER_SLACK_MS;
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
         journal_add(effects, SEVERITY_INFO, EVENT_MEMBER, journal_member(core, d->target, name),

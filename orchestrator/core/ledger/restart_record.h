@@ -6,6 +6,7 @@
 
 void restart_set_step(struct core *core, struct member *m, enum step step, int64_t limit_ms);
 void restart_begin_command(struct core *core, struct member *m);
+int64_t restart_begin_ms(const struct core *core, int32_t member); /* of that open command */
 
 /* Spends the budgets for an automatic restart, and writes its reason to the journal. */
 void restart_note_decision(struct core *core, int32_t member, struct effects *effects);

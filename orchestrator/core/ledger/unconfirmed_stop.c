@@ -50,9 +50,12 @@ static void ask_again(struct core *core, struct member *m)
     /* An isolated member is no standby until then, and its server may only have been starting. */
     int64_t first_ms =
         isolation_is_configured(core, m->service) ? REJOIN_AGAIN_MS : LEFTOVER_AGAIN_MS;
-    set_due(core, m,
-            core->at_ms +
-                (can_be_asked(core, m) ? unconfirmed_stop_delay_ms(core, m, first_ms) : 0));
+    int64_t delay_ms = can_be_asked(core, m) ? unconfirmed_stop_delay_ms(core, m, first_ms) : 0;
+    /* ONE-PRIMARY: the pauses stay short while a second instance is seen to be active. */
+    if (core->rules >= RULES_PLANNER && delay_ms > LEFTOVER_AGAIN_MS &&
+        findings_show_active(core, (int32_t)(m - core_member(core, 0))))
+        delay_ms = LEFTOVER_AGAIN_MS;
+    set_due(core, m, core->at_ms + delay_ms);
 }
 
 void unconfirmed_stop_note(struct core *core, int32_t member)

@@ -193,8 +193,10 @@ static bool awaits_better_instance(struct wish *w)
     int64_t due_ms = ledger_instance_of(w->core, w->target)->restarted_ms + FIRST_RESULT_MS;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->is_clone; i++) {
         const struct member *m = core_member(w->core, i);
-        if (!ledger_is_busy(m) || !order_awaits_launch(w->core, i) ||
-            m->priority <= target->priority || i == s->active || w->core->at_ms >= due_ms)
+        bool is_better = m->priority > target->priority ||
+                         instances_rank(w->core, i) > instances_rank(w->core, w->target);
+        if (!ledger_is_busy(m) || !order_awaits_launch(w->core, i) || !is_better ||
+            i == s->active || w->target == s->active || w->core->at_ms >= due_ms)
             continue;
         rule_wake(w->d, due_ms);
         rule_decide(w->d, w->trace, RULE_WAITING, "waiting for its start on %s",
@@ -317,7 +319,7 @@ static const struct {
     {HOLD_MOVES, 0, has_no_moves, has_no_address_moves},
     {HOLD_HOLD_DOWN, 0, is_held_down, has_just_moved},
     {HOLD_COMMANDS, WITH_TARGET, awaits_commands, NULL},
-    {HOLD_COMMANDS, WITH_CHANGE, awaits_better_instance, NULL},
+    {HOLD_COMMANDS, WITH_TARGET, awaits_better_instance, NULL},
     {HOLD_HANDOVERS, WITH_BOTH, awaits_handovers, NULL},
     {HOLD_NODE_BUDGET, WITH_CHANGE, has_left_many_nodes, has_left_many_nodes},
     {HOLD_DATA, WITH_TARGET, would_lose_data, NULL},

@@ -124,6 +124,18 @@ static bool is_first_of_definition(const struct core *core, int32_t member)
     return false;
 }
 
+/* The start goes on, but its addresses do not wait for it next to a member that works. */
+static bool is_too_slow(const struct core *core, int32_t member, int64_t since_ms,
+                        struct decision *d)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (core->at_ms < since_ms + QUICK_START_MS)
+        rule_wake(d, since_ms + QUICK_START_MS);
+    return core->at_ms >= since_ms + QUICK_START_MS &&
+           service_settings(s)->restart_grace_ms <= DEFAULT_GRACE_MS &&
+           decide_may_hand_over(core, member);
+}
+
 static enum action confirm(const struct core *core, int32_t member, bool is_late,
                            struct decision *d)
 {
@@ -142,11 +154,7 @@ static enum action confirm(const struct core *core, int32_t member, bool is_late
         return end(d, "the restart did not help");
     if (m->verdict == STATE_CRITICAL && ledger_instance_of(core, member)->is_restart_failed)
         return end(d, "");
-    int64_t slow_ms = ledger_instance_of(core, member)->restarted_ms + QUICK_START_MS;
-    if (core->at_ms < slow_ms)
-        rule_wake(d, slow_ms);
-    else if (service_settings(s)->restart_grace_ms <= DEFAULT_GRACE_MS &&
-             decide_may_hand_over(core, member))
+    if (is_too_slow(core, member, ledger_instance_of(core, member)->restarted_ms, d))
         return end(d, "it does not serve yet after the restart");
     if (node_is_unreachable(core_node(core, m->node)))
         return end(d, "its node is no longer reachable");
@@ -180,6 +188,9 @@ static enum action choose(const struct core *core, int32_t member, struct decisi
         return end(d, "restart abandoned: its node is unreachable");
     if (command.kind == COMMAND_CLEAR)
         return begin_command(core, member, d);
+    if (!is_late && core_member(core, member)->rule == RULE_RESTART_FIRST &&
+        is_too_slow(core, member, restart_begin_ms(core, member), d))
+        return end(d, "its restart takes long, and goes on without its addresses");
     return is_late ? ACTION_CONFIRM_RESTART : ACTION_NONE; /* Its outcome is unknown, not bad. */
 }
 
