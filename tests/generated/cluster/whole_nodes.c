@@ -2,6 +2,7 @@
 #include "tests/generated/cluster/whole_cluster.h"
 
 #include "checks/agent.h"
+#include "orchestrator/actor/agent_scores.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/text.h"
@@ -134,6 +135,19 @@ static void fail(struct observation *o, Ephor__State state, const char *reason)
     text_copy(o->output, sizeof(o->output), reason);
 }
 
+/* The log learns with the promotion score that an agent reports its role. */
+static void report_role(struct actor *actor, size_t member, int status)
+{
+    struct finding *finding = &actor->findings[member];
+    if (agent_role_of(actor, member) >= EPHOR__AGENT_ROLE__ROLE_PROMOTED) {
+        finding->awaits_score = true;
+        agent_scores_read(actor_find_node(actor, actor->policy->nodes[finding->node]->name), member,
+                          "unset");
+    }
+    agent_role_note(actor, member, status);
+    agent_scores_note_role(actor, member);
+}
+
 static void observe_monitor(struct whole_controller *c, const Ephor__Check *check, int32_t service,
                             int32_t node, struct observation *o)
 {
@@ -149,7 +163,7 @@ static void observe_monitor(struct whole_controller *c, const Ephor__Check *chec
         o->session_cause = EPHOR__CAUSE__CAUSE_SILENT;
     } else if (result.code != GEN_MONITOR_HANGS) {
         agent_judge(&result, agent_role_of(actor, check->target), o);
-        agent_role_note(actor, check->target, result.code);
+        report_role(actor, check->target, result.code);
     } else if (gen_has(w->lasting.instances[service][node], ON_HANG)) {
         fail(o, EPHOR__STATE__STATE_CRITICAL, "hung");
         o->duration_us = 1000 * (int64_t)check->timeout_ms;
