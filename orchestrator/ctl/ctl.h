@@ -254,6 +254,9 @@ bool out_is_brief(const struct ctl *ctl);
  * refused. */
 int print_forecast(const struct ctl *ctl, const char *query);
 
+/* A planned move may have turned into a failover, which the operator has to know. */
+void print_switched_off(const struct ctl *ctl, const json_t *status);
+
 /* Take a node into maintenance, or out of it, as the options say. */
 int set_maintenance(const struct ctl *ctl);
 int drain_site(const struct ctl *ctl);

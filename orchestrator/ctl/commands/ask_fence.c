@@ -15,6 +15,13 @@ static void print_losses(const json_t *status, const char *node)
     }
 }
 
+void print_switched_off(const struct ctl *ctl, const json_t *status)
+{
+    FOR_EACH_JSON (node, json_object_get(status, "nodes"))
+        if (!ctl->is_json && strcmp(json_text(node, "fence"), "off") == 0)
+            printf("%s was switched off; 'ephorctl journal' shows why.\n", json_text(node, "name"));
+}
+
 static int ask(const struct ctl *ctl, const char *node)
 {
     json_t *status;

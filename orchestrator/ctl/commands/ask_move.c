@@ -132,6 +132,7 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
             json_find(json_object_get(status, "services"), "name", move->service);
         const char *stage = find_stage(service);
         if (stage == NULL) {
+            print_switched_off(ctl, status);
             code = report_end(ctl, move, service, now_mono_ms() - start_ms);
             json_decref(status);
             return code;
@@ -328,6 +329,7 @@ static int wait_for_drain(const struct ctl *ctl, json_t *leaving)
         if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
             count_down(ctl, status, leaving, true);
+            print_switched_off(ctl, status);
         }
         json_decref(status);
         if (is_over && left == 0 && !ctl->is_json)
