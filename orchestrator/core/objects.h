@@ -473,6 +473,7 @@ struct service_more {
         struct cutover cutover; /* It sets is_observed, whatever the policy says. */
         bool is_contested;      /* Rule 47 holds it. */
         bool is_isolated;       /* The open move has made `from` harmless: isolation.h. */
+        int64_t calm_from_ms;   /* An outage before this time continues the last one. */
         int64_t stop_sent_ms;   /* The stop of the open move has had no answer since then; or 0. */
         struct budget lapses;   /* see lapses.h */
         uint8_t stretches;      /* Because of them, its leases are doubled so many times. */

@@ -25,7 +25,6 @@
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/planned_move.h"
-#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
@@ -144,9 +143,8 @@ static void change_verdict(struct core *core, int32_t service, enum state state)
         stale_dependents(core, service);
         if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
             stale_tied(core);
-        if (state == STATE_CRITICAL && s->has_users &&
-            (s->back_ms == 0 || core->at_ms >= s->back_ms + OUTAGE_PAUSE_MS))
-            restart_note_outage(core, service);
+        if (s->has_users && core->rules >= RULES_PLANNER)
+            restart_note_outage(core, service, state == STATE_CRITICAL);
     }
     bool has_recovered = s->verdict == STATE_CRITICAL && state != STATE_UNKNOWN;
     onset_note_service(core, s, state);

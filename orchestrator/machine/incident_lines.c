@@ -86,8 +86,10 @@ static bool note_beginning(const struct core *core, const struct service *s, str
         journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
                     "serves only partly: %s", explain(core, s, health, text));
     else if (is_moved_automatically(core, s, last_node))
-        journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s),
-                    "is moved automatically");
+        journal_add(effects, SEVERITY_WARNING, EVENT_INCIDENT, service_name(s), "%s",
+                    ledger_goal(s).member == ledger_goal(s).origin && !s->is_spread
+                        ? "is stopped and started again"
+                        : "is moved automatically");
     else
         return false;
     return true;

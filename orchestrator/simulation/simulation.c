@@ -284,14 +284,17 @@ static void end_order(struct simulation *p, struct simulated_order *o)
     o->phase = result == RESULT_UNREACHABLE      ? PLAYED_UNREACHABLE
                : starts && result == RESULT_DONE ? PLAYED_STARTED
                                                  : PLAYED_OVER;
-    simulation_take(p, (struct fact){.kind = FACT_OUTCOME,
-                                     .at_ms = o->due_ms,
-                                     .outcome = {.kind = o->kind,
-                                                 .order = o->id,
-                                                 .object = object,
-                                                 .node = node,
-                                                 .result = result,
-                                                 .text = text_of(result)}});
+    simulation_take(
+        p, (struct fact){.kind = FACT_OUTCOME,
+                         .at_ms = o->due_ms,
+                         .outcome = {.kind = o->kind,
+                                     .order = o->id,
+                                     .object = object,
+                                     .node = node,
+                                     .result = result,
+                                     .text = o->kind == ORDER_FENCE && result == RESULT_DONE
+                                                 ? "its device confirms that"
+                                                 : text_of(result)}});
     if (o->kind == ORDER_HOLD && result == RESULT_DONE)
         see_holder(p, o->vip, p->core->at_ms);
     o->due_ms = p->core->at_ms + LOOK_MS;

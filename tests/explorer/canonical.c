@@ -110,6 +110,7 @@ static void more_form(struct service_more *more, const struct service *s, int64_
     if (more->stop_sent_ms != 0)
         more->stop_sent_ms = past(more->stop_sent_ms, now_ms, settings->stop_timeout_ms,
                                   WORLD_START_MS - settings->stop_timeout_ms);
+    more->calm_from_ms = 0; /* It only concerns clones, which no plan has. */
     budget_form(&more->lapses, now_ms, STRETCH_MS);
     more->after_order = rename_order(names, more->after_order);
     more->after_ms = more->after_order == 0 ? 0 : future(more->after_ms, now_ms);

@@ -91,6 +91,49 @@ TEST(an_outage_turns_a_stuck_drain_into_a_failover, .rows = 2)
     expect_all_on(1);
 }
 
+TEST(a_new_definition_that_has_to_wait_holds_no_failover)
+{
+    stack_open((struct stack){.is_group = true});
+    failing = "stop app n1, ";
+    ck_assert(ledger_note_redefinition(b.core, FILES, 1));
+    bench_wait(&b, 1);
+    expect(STOPS);
+    bench_wait(&b, 2000);
+    expect("start web n1, ");
+    failing = "";
+    service(WEB)->can_restart = false;
+    bench_wait(&b, 1000);
+    bench_say(&b, 1, WEB_N1, STATE_CRITICAL);
+    expect(STOPS "stop files n1, " STARTS_ON("n2"));
+}
+
+TEST(what_a_failed_stop_has_ended_starts_again_in_place)
+{
+    stack_open((struct stack){.is_group = true});
+    service(APP)->can_restart = false;
+    failing = "stop app n1, ";
+    bench_ask(&b, VERB_STOP, "files", "");
+    expect(STOPS);
+    failing = "";
+    bench_wait(&b, 1000);
+    bench_say(&b, 1, APP_N1, STATE_CRITICAL);
+    bench_ask(&b, VERB_START, "files", "");
+    ck_assert(text_starts_with(stack_carry_out(), "stop app n1, start app n1, "));
+    ck_assert_int_eq(service(FILES)->active, FILES_N1);
+}
+
+TEST(a_follower_outlasts_a_short_loss_of_its_new_node)
+{
+    char done[LINE_SIZE] = "";
+    stack_open((struct stack){.is_group = true});
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    while (ledger_awaited(service(APP)) != COMMAND_START)
+        ck_assert(stack_end_order(done));
+    bench_reach(&b, "n2", false);
+    bench_wait(&b, 1000);
+    ck_assert(ledger_is_moving(service(WEB)));
+}
+
 TEST(a_failed_stop_holds_a_failover_without_a_fence_device)
 {
     stack_open((struct stack){.is_group = true});

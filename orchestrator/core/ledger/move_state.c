@@ -47,9 +47,10 @@ static const char *name_renewal(const struct core *core, const struct service *s
     if (replication_is_read_only(core, (int32_t)(s - core_service(core, 0))) ||
         s->cause == RULE_PROBE_FIRST)
         return "promote it again";
-    return s->cause == RULE_ORDERED      ? "stop it for a while"
-           : s->cause == RULE_REDEFINED  ? "restart it"
-           : s->cause == RULE_ROLE_LEASE ? "activate it again"
+    return s->cause == RULE_ORDERED                                         ? "stop it for a while"
+           : s->cause == RULE_REDEFINED                                     ? "restart it"
+           : s->cause == RULE_RESTART_FIRST && core->rules >= RULES_PLANNER ? "start it again"
+           : s->cause == RULE_ROLE_LEASE                                    ? "activate it again"
                                          : "start it again, because no other member is fit";
 }
 

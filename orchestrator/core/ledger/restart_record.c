@@ -15,6 +15,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -155,9 +156,14 @@ static void end_halt(struct core *core, int32_t member, bool is_done, struct eff
         instance->failed_halts++;
 }
 
-void restart_note_outage(struct core *core, int32_t service)
+void restart_note_outage(struct core *core, int32_t service, bool begins)
 {
+    struct service_more *more = core_change_service(core, core_service(core, service));
     struct tie_walk walk;
+    if (!begins)
+        more->calm_from_ms = core->at_ms + OUTAGE_PAUSE_MS;
+    if (core->at_ms < more->calm_from_ms)
+        return;
     tie_walk_begin(&walk, core, service, WALK_UP);
     for (int32_t i;
          !ledger_is_moving(core_service(core, service)) && (i = tie_walk_next(&walk)) != NONE;) {

@@ -38,8 +38,8 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
 void restart_take_outcome(struct core *core, int32_t member, const struct fact *f,
                           struct effects *effects);
 
-/* This service has gone down, so failed stops of clones above it are tried again without a pause.
- */
-void restart_note_outage(struct core *core, int32_t service);
+/* An outage of this service begins or ends. At its beginning, failed stops of clones above it are
+ * tried again at once, unless the last one has only just ended. */
+void restart_note_outage(struct core *core, int32_t service, bool begins);
 
 #endif

@@ -81,9 +81,49 @@ static bool is_head_leaving(const struct core *core, int32_t service)
            plan_goal(core, head, NULL, &(struct decision){.wake_ms = NEVER_MS}) == ACTION_SET_GOAL;
 }
 
+static enum action conclude(struct look *l)
+{
+    if (l->d->rule != RULE_NONE)
+        return l->d->acts ? ACTION_ADOPT : ACTION_NONE;
+    if (l->wish.target == NONE && !l->is_stop) {
+        /* In an outage, what forbids any action is the better explanation. */
+        l->wish.holds &= cause_urgency(l->wish.rule) == MOVE_FAILURE
+                             ? HOLD_FAILED_STOP | HOLD_PAUSE | HOLD_MANY
+                             : 0;
+        if (!holds_apply(&l->wish))
+            explain_no_candidate(&l->wish);
+        return ACTION_NONE;
+    }
+    return holds_apply(&l->wish) ? ACTION_NONE : set_goal(&l->wish, l->why);
+}
+
+/* A failover has other holds than the wish that waits, and may enforce a stop. */
+static enum action follow_failure(struct look *l, const struct reason *reason)
+{
+    struct decision *held = l->d, own = {.target = NONE, .wake_ms = held->wake_ms};
+    struct rule_trace *trace = l->trace;
+    l->d = l->wish.d = &own;
+    l->trace = l->wish.trace = NULL;
+    l->wish.target = NONE;
+    while (reason->rule != RULE_HEALTHY &&
+           (cause_urgency(reason->rule) != MOVE_FAILURE || !has_reason(l, reason)))
+        reason++;
+    bool acts = reason->rule != RULE_HEALTHY && conclude(l) == ACTION_SET_GOAL;
+    rule_wake(held, own.wake_ms);
+    held->ask = held->ask != 0 ? held->ask : own.ask;
+    l->d = l->wish.d = held;
+    l->trace = l->wish.trace = trace;
+    if (!acts)
+        return ACTION_NONE;
+    *held = own;
+    rule_add(trace, own.rule, true, own.text);
+    return ACTION_SET_GOAL;
+}
+
 static enum action follow_reasons(const struct core *core, int32_t service,
                                   struct rule_trace *trace, struct decision *d)
 {
+    const struct reason *reason = plan_reasons;
     struct look l = {
         .core = core,
         .head = core_service(core, dependency_head(core, service)),
@@ -91,20 +131,13 @@ static enum action follow_reasons(const struct core *core, int32_t service,
         .trace = trace,
         .d = d,
         .wish = {.core = core, .service = service, .target = NONE, .trace = trace, .d = d}};
-    for (const struct reason *reason = plan_reasons; !has_reason(&l, reason);)
+    while (!has_reason(&l, reason))
         reason++;
-    if (d->rule != RULE_NONE)
-        return d->acts ? ACTION_ADOPT : ACTION_NONE;
-    if (l.wish.target == NONE && !l.is_stop) {
-        /* In an outage, what forbids any action is the better explanation. */
-        l.wish.holds &= cause_urgency(l.wish.rule) == MOVE_FAILURE
-                            ? HOLD_FAILED_STOP | HOLD_PAUSE | HOLD_MANY
-                            : 0;
-        if (!holds_apply(&l.wish))
-            explain_no_candidate(&l.wish);
-        return ACTION_NONE;
-    }
-    return holds_apply(&l.wish) ? ACTION_NONE : set_goal(&l.wish, l.why);
+    bool can_wait = reason->rule == RULE_DRAIN || reason->rule == RULE_REDEFINED;
+    enum action action = conclude(&l);
+    return action == ACTION_NONE && can_wait && d->rule == RULE_STOP_FAILED
+               ? follow_failure(&l, reason)
+               : action;
 }
 
 /* Rule 27: it has to stop, and keeps its place or that of its group until the others work again.

@@ -61,6 +61,12 @@ static bool abandon(struct move *m)
     return true;
 }
 
+static bool wait_for_others(struct move *m)
+{
+    m->action = ledger_is_waiting(m->s) ? ACTION_NONE : ACTION_WAIT;
+    return true;
+}
+
 static bool works(const struct move *m, int32_t member)
 {
     return core_member(m->core, member)->verdict <= STATE_WARNING;
@@ -83,7 +89,7 @@ static bool follow_group(struct move *m)
         return false;
     if (place != NONE && (place == m->s->active || fit_can_return(m->core, place))) {
         rule_decide(m->d, NULL, place == m->goal.origin ? RULE_ORDERED : RULE_TOGETHER,
-                    "%s is there", name);
+                    "it follows %s", name);
         m->d->target = place;
         m->action = ACTION_REDIRECT;
         return true;
@@ -111,6 +117,13 @@ static bool check_target(struct move *m)
         m->goal.progress == GOAL_BETWEEN && !fit_has_room(m->core, m->goal.member, NULL);
     if (!is_lost && !is_taken && !ledger_is_given_up(m->core, m->s))
         return false;
+    /* A follower has no other place to go to, and a session is opened again within this time. */
+    if (is_lost && m->follows && m->goal.progress == GOAL_BETWEEN && !node_is_condemned(node) &&
+        m->core->at_ms < node->reach_since_ms + QUICK_START_MS) {
+        rule_wake(m->d, node->reach_since_ms + QUICK_START_MS);
+        rule_decide(m->d, NULL, RULE_WAITING, "%s is unreachable", node->name);
+        return wait_for_others(m);
+    }
     rule_decide(m->d, NULL, RULE_NO_CANDIDATE, "%s can no longer take over", node->name);
     return abandon(m);
 }
@@ -322,12 +335,6 @@ static bool await_rivals(struct move *m)
     if (rival == RIVAL_LASTING)
         return abandon(m);
     return rival == RIVAL_PASSING && await(m, COMMAND_RELEASE, ACTION_RELEASE);
-}
-
-static bool wait_for_others(struct move *m)
-{
-    m->action = ledger_is_waiting(m->s) ? ACTION_NONE : ACTION_WAIT;
-    return true;
 }
 
 /* Many services may have waited for the same one, so they then take turns. */

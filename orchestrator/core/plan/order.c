@@ -356,9 +356,8 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
     if ((!has_just_failed && !has_failed) || core->at_ms >= order_retry_ms(core, s))
         return false;
     rule_wake(d, order_retry_ms(core, s));
-    rule_decide(d, trace, RULE_STOP_FAILED,
-                "the last stop of %s failed; the next try to move is in %s", service_name(s),
-                rule_time_left(core, trace, order_retry_ms(core, s), wait));
+    rule_decide(d, trace, RULE_STOP_FAILED, "the last stop of %s failed; the next try is in %s",
+                service_name(s), rule_time_left(core, trace, order_retry_ms(core, s), wait));
     return true;
 }
 

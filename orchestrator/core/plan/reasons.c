@@ -148,24 +148,6 @@ static bool is_halted(struct look *l)
            look_want(l, look_find_other(l), _("its instance is stopped there"));
 }
 
-/* Only a failover may enforce a stop. */
-static bool is_down_and_stuck(const struct look *l)
-{
-    bool is_down = false, is_stuck = false;
-    for (int32_t i = l->service; i != NONE; i = dependency_next_of_group(l->core, l->service, i)) {
-        const struct service *s = core_service(l->core, i);
-        int32_t place = order_place_of_group(l->core, i);
-        if (place == NONE || ledger_is_moving(s))
-            continue;
-        const struct member *m = core_member(l->core, s->active == NONE ? place : s->active);
-        is_down |= s->active == NONE ? core_member_more(l->core, m)->avoid_until_ms > l->core->at_ms
-                                     : m->verdict == STATE_CRITICAL;
-        is_stuck |= s->active != NONE && core_member_more(l->core, m)->failed_stops > 0;
-    }
-    return is_down && is_stuck &&
-           !move_limits_has_none_left(l->core, l->s, NULL, &(struct decision){.wake_ms = NEVER_MS});
-}
-
 static bool is_drained(struct look *l)
 {
     bool is_leaving = shutdown_drains(l->core, look_node(l));
@@ -174,7 +156,6 @@ static bool is_drained(struct look *l)
         return false;
     }
     l->wish.holds |= is_leaving ? HOLD_ANSWER : 0;
-    l->wish.rule = is_down_and_stuck(l) ? RULE_MOVE : RULE_DRAIN;
     return look_want(l, look_find_other(l),
                      is_leaving ? _("its node is shutting down") : _("its node is in maintenance"));
 }
@@ -216,6 +197,25 @@ static bool may_be_demoted(struct look *l)
            l->core->at_ms < order_retry_ms(l->core, l->s) && has_lost_role(l);
 }
 
+/* A stop that Ephor has sent for another reason has reported a failure, but has worked. */
+static bool was_stopped(const struct look *l)
+{
+    struct ledger_goal last = ledger_goal(l->s);
+    const struct member_instance *instance = ledger_instance_of(l->core, l->s->active);
+    bool has_failed_before =
+        instance->failed_ms != 0 && instance->failed_ms <= instance->doubted_ms;
+    return l->s->run == RUN_ACTIVE && !l->s->can_restart && ledger_has_failed_stop(l->s) &&
+           !has_failed_before && last.urgency != MOVE_FAILURE && last.rule != RULE_RESTART_FIRST &&
+           last.rule != RULE_TOGETHER && node_standing(look_node(l)) == STANDING_USABLE &&
+           order_find_missing(l->core, l->service, NONE, l->d).service == NONE;
+}
+
+static bool has_ended(struct look *l)
+{
+    return look_active(l)->verdict == STATE_CRITICAL && was_stopped(l) &&
+           look_want(l, l->s->active, _("its failed stop has ended it"));
+}
+
 /* A restart comes first, and what holds that may hold the move as well. A follower whose instance
  * Ephor has stopped has not failed. */
 static bool has_failed(struct look *l)
@@ -223,7 +223,7 @@ static bool has_failed(struct look *l)
     struct decision restart;
     char text[TEXT_SIZE];
     if (look_active(l)->verdict != STATE_CRITICAL ||
-        (!l->is_own && ledger_is_halting(l->core, l->s->active)))
+        (!l->is_own && (ledger_is_halting(l->core, l->s->active) || was_stopped(l))))
         return false;
     verdict_explain_member(l->core, l->s->active, text);
     if (l->is_own)
@@ -399,6 +399,7 @@ const struct reason plan_reasons[] = {
     {RULE_REDEFINED, OF_PLACED, HOLDS_IN_PLACE, is_redefined},
     {RULE_MOVE, OF_PLACED, HOLDS_OF_FAILURE, is_read_only},
     {RULE_PROBE_FIRST, OF_PLACED, HOLDS_IN_PLACE, has_lost_role},
+    {RULE_RESTART_FIRST, OF_PLACED, HOLDS_IN_PLACE & ~HOLD_FAILED_STOP, has_ended},
     {RULE_MOVE, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_FAILURE, has_lost_base},
     {RULE_MOVE, OF_PLACED | OF_NEAR_GROUP, HOLDS_OF_FAILURE, has_failed},
     {RULE_BETTER_MEMBER, OF_PLACED, HOLDS_OF_TRIAL, is_unmeasured},

@@ -87,6 +87,22 @@ static int64_t proven_from_ms(const struct core *core, int32_t member)
                                                                         : booted_ms + JUDGED_MAX_MS;
 }
 
+/* On a node that cannot be reached, only a check from outside says anything, and nothing shows
+ * whether a primary that has failed in the meantime has come back as a standby. */
+static bool is_seen_from_outside(const struct core *core, const struct member *m)
+{
+    const struct replication *r = replication_of(core, m->service);
+    int64_t role_ms = r != NULL ? r->seen_ms
+                      : core_service(core, m->service)->can_promote
+                          ? core_node(core, m->node)->reach_since_ms
+                          : NEVER_MS;
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
+        if (!core_check(core, i)->runs_on_node && health_serves(health_of_check(core, i)) &&
+            core_check(core, i)->since_ms <= role_ms)
+            return true;
+    return m->checks == NONE;
+}
+
 /* A node that was away may have booted, so results from before its return prove nothing. A monitor
  * that has lost its result with the node may need a whole interval for the next one. */
 static int64_t trusted_from_ms(const struct core *core, int32_t member)
@@ -111,19 +127,10 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
         return 0;
     if (m->verdict == STATE_UNKNOWN)
         return node->reach_since_ms + JUDGED_MAX_MS;
-    return m->since_ms >= node->reach_since_ms ? 0 : node->reach_since_ms + RETURN_MS;
-}
-
-/* On a node that cannot be reached, only a check from outside says anything, and nothing shows
- * whether a primary that has failed in the meantime has come back as a standby. */
-static bool is_seen_from_outside(const struct core *core, const struct member *m)
-{
-    const struct replication *r = replication_of(core, m->service);
-    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next)
-        if (!core_check(core, i)->runs_on_node && health_serves(health_of_check(core, i)) &&
-            (r == NULL || core_check(core, i)->since_ms <= r->seen_ms))
-            return true;
-    return m->checks == NONE;
+    bool has_same_boot = node_is_reached(node) && node->boot != 0; /* Otherwise booted_ms tells. */
+    return m->since_ms >= node->reach_since_ms || (has_same_boot && is_seen_from_outside(core, m))
+               ? 0
+               : node->reach_since_ms + RETURN_MS;
 }
 
 static enum supply judge_member(const struct core *core, int32_t member, struct decision *d)

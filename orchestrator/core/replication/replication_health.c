@@ -115,12 +115,22 @@ static bool is_dead(const struct core *core, const struct replication *r, int32_
             !position_of(core, r, primary)->is_known);
 }
 
+/* The controllers of a pair extend leases without a leader, which leaves no trace in the log. */
+static bool has_keepers(const struct core *core)
+{
+    uint32_t voters = core->parting.partner != 0;
+    for (uint32_t i = 0; i < CONTROLLERS_MAX; i++)
+        voters += core->controllers[i].votes && core->parting.partner != i + 1;
+    return core->rules >= RULES_PLANNER && voters == 2;
+}
+
 /* Clients lose the primary with its process, its last address, or the armed lease of its role.
  * Promises and the long leases of a stop can keep those for long after its node was lost. */
 static void note_cut_off(const struct core *core, struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
     int32_t primary = replication_primary(core, r);
+    int64_t gap_ms = core->gaps.count > 0 ? core->gaps.list[core->gaps.count - 1].at_ms : 0;
     bool has_address = false, has_any = false, has_role = false, is_stopped = false;
     if (core->rules < RULES_REAL_TIME || primary == NONE)
         return;
@@ -128,6 +138,9 @@ static void note_cut_off(const struct core *core, struct replication *r)
         const struct vip *vip = core_vip(core, i);
         bool is_its = vip->holder == core_member(core, primary)->node;
         bool is_held = is_its && core->at_ms < vip_expiry_ms(core, vip);
+        if (is_its && r->cut_off_ms != 0 && r->cut_off_ms <= gap_ms && has_keepers(core) &&
+            !is_dead(core, r, primary))
+            r->cut_off_ms = gap_ms + 1;
         if (vip->role_grace_ms == 0) {
             has_any |= vip->phase != VIP_UNUSED;
             has_address |= is_held;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/onset.h"
 
 #include <string.h>
 
@@ -125,7 +126,9 @@ int64_t common_cause_fall_ms(const struct core *core, int32_t member)
         s->active == member || (s->run == RUN_EVERYWHERE && !election_is_followed(core, s));
     if (s->is_clone && core->rules >= RULES_PLANNER) /* What was not started has not failed. */
         should_pass &= m->has_worked;
-    return m->verdict == STATE_CRITICAL && should_pass ? m->since_ms : 0;
+    /* A new leader that learns of the same failures again must not begin the wait again. */
+    int64_t fell_ms = core->rules >= RULES_PLANNER ? onset_of_member(core, m) : m->since_ms;
+    return m->verdict == STATE_CRITICAL && should_pass ? fell_ms : 0;
 }
 
 /* Only what was the newest on its node may have left another one to be that. While many have

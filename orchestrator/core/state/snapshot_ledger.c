@@ -38,7 +38,9 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     bool is_resting = core_service_more(core, s)->is_resting;
     bool tells_roles = core_service_more(core, s)->tells_roles;
     int64_t stop_sent_ms = core_service_more(core, s)->stop_sent_ms;
-    bool has_any = stop.since_ms != 0 || is_resting || tells_roles || stop_sent_ms != 0;
+    int64_t calm_from_ms = core_service_more(core, s)->calm_from_ms;
+    bool has_any =
+        stop.since_ms != 0 || is_resting || tells_roles || stop_sent_ms != 0 || calm_from_ms != 0;
     visit_bool(v, &has_any);
     if (!has_any)
         return;
@@ -48,12 +50,14 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
     visit_bool(v, &is_resting);
     visit_bool(v, &tells_roles);
     visit_time(v, &stop_sent_ms);
+    visit_time(v, &calm_from_ms);
     if (v->mode != VISIT_READ)
         return;
     core_change_service(core, s)->stop = stop;
     core_change_service(core, s)->is_resting = is_resting;
     core_change_service(core, s)->tells_roles = tells_roles;
     core_change_service(core, s)->stop_sent_ms = stop_sent_ms;
+    core_change_service(core, s)->calm_from_ms = calm_from_ms;
 }
 
 struct visit snapshot_visit_ledger(struct visit v, struct core *core)

@@ -434,8 +434,10 @@ void verdict_refresh(struct core *core, struct effects *effects)
         }
         for (int32_t i = 0; i < core_node_count(core); i++)
             refresh_node(core, i, effects);
-        for (int32_t i = 0; i < core_member_count(core); i++)
-            refresh_member(core, i, effects);
+        /* Whether a failing node condemns a member depends on the later members, too. */
+        int rounds = core->rules >= RULES_EVIDENCE && core->critical_nodes > 0 ? 2 : 1;
+        for (int32_t i = 0; i < rounds * core_member_count(core); i++)
+            refresh_member(core, i % core_member_count(core), effects);
     }
     common_cause_refresh(core);
 }

@@ -78,6 +78,8 @@ static void add_service(struct slice_key *key, const struct core *core, const st
     drop_expired(core, &more.lapses, STRETCH_MS);
     if (more.moves.count == 0)
         more.moved_ms = unless_older(core, more.moved_ms, settings->hold_down_ms);
+    if (more.calm_from_ms <= core->at_ms)
+        more.calm_from_ms = 0;
     if (!s.failback_auto)
         more.better_since_ms = 0;
     if (more.after_order == 0)

@@ -11,6 +11,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/restart_pace.h"
+#include "orchestrator/core/rules/tie_walk.h"
 
 bool repair_is_stateless(const struct core *core, int32_t service)
 {
@@ -95,6 +96,16 @@ static bool has_budget(const struct keeper *k, const struct member *m, int64_t a
            settings->restart_budget;
 }
 
+static bool has_stopping_user(const struct core *core, int32_t service)
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
+        if (service_has_stop(core_service(core, i)) || core_service(core, i)->is_clone)
+            return true;
+    return false;
+}
+
 bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const struct budget *own)
 {
     const struct core *core = k->newest;
@@ -107,7 +118,8 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
     /* Only a leader compares the data of a primary, arms a node, and starts services in their
      * order. */
     if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
-        (s->is_tied && service_data(core, m->service).is_single))
+        (s->is_tied && service_data(core, m->service).is_single) ||
+        has_stopping_user(core, m->service))
         return false;
     if (core_has_rival(core, check->target) || core_is_being_stopped(core, check->target))
         return false;
