@@ -41,6 +41,7 @@ CORE_SOURCES = \
 	orchestrator/core/ledger/ledger.c orchestrator/core/ledger/ledger.h \
 	orchestrator/core/ledger/move_place.c orchestrator/core/ledger/move_place.h \
 	orchestrator/core/ledger/move_record.c orchestrator/core/ledger/move_record.h \
+	orchestrator/core/ledger/move_vips.c orchestrator/core/ledger/move_vips.h \
 	orchestrator/core/ledger/move_state.c orchestrator/core/ledger/move_state.h \
 	orchestrator/core/ledger/restart_record.c orchestrator/core/ledger/restart_record.h \
 	orchestrator/core/ledger/standing.h \

@@ -7,6 +7,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/core/ledger/causes.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/state/snapshot.h"

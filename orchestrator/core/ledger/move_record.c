@@ -7,6 +7,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/move_vips.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -320,54 +321,6 @@ static void note_calm(struct core *core, struct service *s)
 
 /* ---------------------------------------------------------------- the new instance */
 
-bool move_must_release(const struct core *core, const struct vip *vip)
-{
-    int32_t target = core_service(core, vip->service)->target;
-    return vip->phase != VIP_FREE && vip->phase != VIP_RELEASING &&
-           (target == NONE || vip->holder != core_member(core, target)->node ||
-            vip->phase == VIP_LOST);
-}
-
-static void release(struct core *core, struct service *s, struct effects *effects)
-{
-    move_set_phase(core, s, PHASE_RELEASING, NEVER_MS);
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        if (move_must_release(core, core_vip(core, i)))
-            vip_release(core, core_vip(core, i), effects);
-}
-
-bool move_may_grant(const struct core *core, const struct vip *vip)
-{
-    return !site_vip_is_unused(core, vip) &&
-           (vip->phase == VIP_FREE ? vip_address_is_free(core, vip)
-                                   : vip->phase == VIP_LOST || vip_wants_regrant(core, vip));
-}
-
-static void await_vips(struct core *core, struct service *s)
-{
-    move_set_phase(core, s,
-                   ledger_progress(s) == GOAL_BETWEEN ? PHASE_ACQUIRING_FIRST : PHASE_ACQUIRING,
-                   vip_acquire_ms(core, s));
-}
-
-static void grant(struct core *core, struct service *s, struct effects *effects)
-{
-    if (s->phase == PHASE_READING)
-        journal_add(effects, SEVERITY_WARNING, EVENT_SERVICE, service_name(s),
-                    "%s has become the primary although its promotion failed, and stays that, "
-                    "because it may have new writes: repair that command",
-                    core_node_of(core, s->target)->name);
-    if (!move_takes_vips(s))
-        await_vips(core, s);
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
-        struct vip *vip = core_vip(core, i);
-        if (move_may_grant(core, vip) && vip->phase == VIP_LOST)
-            vip_put_back(core, vip, effects);
-        else if (move_may_grant(core, vip))
-            vip_grant(core, vip, core_member(core, s->target)->node, effects);
-    }
-}
-
 static void start(struct core *core, struct service *s, struct effects *effects)
 {
     /* An instance that runs there already keeps its definition, and is renewed afterwards. */
@@ -477,7 +430,7 @@ static void bring_up(struct core *core, const struct plan_step *step, struct eff
     const struct decision *d = &step->decision;
     switch ((int)step->action) {
     case ACTION_RELEASE:
-        release(core, s, effects);
+        move_release_vips(core, s, effects);
         break;
     case ACTION_WAIT:
         move_set_active(core, s, NONE);
@@ -490,7 +443,7 @@ static void bring_up(struct core *core, const struct plan_step *step, struct eff
         move_set_phase(core, s, PHASE_ARMING, ROLE_ARM_MS);
         break;
     case ACTION_GRANT:
-        grant(core, s, effects);
+        move_grant_vips(core, s, effects);
         break;
     case ACTION_START:
         start(core, s, effects);
@@ -600,7 +553,7 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
             probe_doubt_active(core, s->from);
         note_failed_stop(core, s);
     } else if (is_done) {
-        await_vips(core, s);
+        move_await_vips(core, s);
     } else if (f->outcome.result == RESULT_FAILED && r != NULL) {
         move_compare_reset(core, service);
         open_command(core, s, PHASE_READING, 2 * (int64_t)r->position_timeout_ms);

@@ -22,10 +22,4 @@ bool move_review(struct core *core, int32_t service, struct effects *effects);
 /* Would ACTION_CALM change anything for this service, which has an active member? */
 bool move_remembers_failure(const struct core *core, const struct service *s);
 
-/* Can this address be granted to the target of the open move now? */
-bool move_may_grant(const struct core *core, const struct vip *vip);
-
-/* Does a node hold this address that has to release it for the open move? */
-bool move_must_release(const struct core *core, const struct vip *vip);
-
 #endif

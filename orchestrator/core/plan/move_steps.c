@@ -11,6 +11,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_record.h"
 #include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/ledger/move_vips.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/plan/reasons.h"

@@ -157,8 +157,7 @@ static bool has_answered(const struct judge *j, int32_t member)
                 POSITION_UNKNOWN);
 }
 
-/* A copy that had branched off before the promotion, and has not rejoined, has confirmed nothing.
- */
+/* A copy that branched off before the promotion, and has not rejoined, has confirmed nothing. */
 static bool is_outsider(const struct judge *j, int32_t member)
 {
     const struct replica *replica = replication_replica(j->core, j->r, member);
