@@ -169,6 +169,15 @@ static int64_t since_form(const struct core *core, const struct member *m, const
     return past(m->since_ms, now_ms, span_ms, 0);
 }
 
+/* Whether it had failed before its stop did is never forgotten. */
+static void instance_form(struct member_instance *instance, int64_t now_ms)
+{
+    bool was_first = instance->failed_ms != 0 && instance->failed_ms <= instance->doubted_ms;
+    instance->failed_ms = past(instance->failed_ms, now_ms, REMEMBERED_MS, was_first ? 1 : 0);
+    instance->doubted_ms =
+        past(instance->doubted_ms, now_ms, RETURN_MS, was_first ? WORLD_START_MS - RETURN_MS : 0);
+}
+
 static void member_form(struct core *core, struct member *m, const struct service *s,
                         int64_t now_ms, struct names *names)
 {
@@ -191,8 +200,7 @@ static void member_form(struct core *core, struct member *m, const struct servic
         budget_form(&more->falls, now_ms, service_settings(s)->flaps_window_ms);
         more->stale_until_ms =
             more->stale_until_ms <= now_ms ? 0 : future(more->stale_until_ms, now_ms);
-        more->instance.failed_ms = past(more->instance.failed_ms, now_ms, REMEMBERED_MS, 0);
-        more->instance.doubted_ms = past(more->instance.doubted_ms, now_ms, RETURN_MS, 0);
+        instance_form(&more->instance, now_ms);
         more->was_cut_off &= more->stale_until_ms != 0;
         more->was_restarted &= more->stale_until_ms != 0;
         if (more->unconfirmed_stop_ms != 0)

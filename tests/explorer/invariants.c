@@ -221,8 +221,12 @@ static void check_service_resume(const struct core *core, const struct service *
     if (!has_end(core, s))
         violate(violation, "RESUME", "%s is %s without an end", service_name(s),
                 phase_name(s->phase));
-    if (s->phase == PHASE_STOPPING && !has_order(owed, is_started ? ORDER_STOP : ORDER_DEMOTE, NONE,
-                                                 core_member(core, s->from)->node, s->order))
+    /* A stop that has lost its node may still be running there, and is given its time. */
+    bool is_awaited = s->phase == PHASE_STOPPING && s->order == 0 &&
+                      node_is_unreachable(core_node_of(core, s->from));
+    if (s->phase == PHASE_STOPPING && !is_awaited &&
+        !has_order(owed, is_started ? ORDER_STOP : ORDER_DEMOTE, NONE,
+                   core_member(core, s->from)->node, s->order))
         violate(violation, "RESUME", "%s is stopping without an order", service_name(s));
     if (s->phase == PHASE_STARTING && !is_fenced(core, core_member(core, s->target)->node) &&
         !has_order(owed, is_started ? ORDER_START : ORDER_PROMOTE, NONE,
@@ -540,7 +544,7 @@ static bool report_positions(struct system sys, const struct plan *plan, struct 
             replicas_follow(sys.world, n);
     for (int round = 0; round < 2; round++) /* the first one may begin a move */
         act_do(sys, plan, (struct action){.act = ACT_POSITIONS}, effects);
-    if (core_service(sys.core, 0)->phase != PHASE_COMPARING)
+    if (ledger_awaited(core_service(sys.core, 0)) != COMMAND_COMPARE)
         return false;
     act_tick(sys, sys.core->at_ms + REPLICAS_CATCH_UP_MS, effects);
     return true;

@@ -4,6 +4,7 @@
 #include "tests/explorer/replicas.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
 
 #include <string.h>
@@ -92,7 +93,7 @@ void replicas_fill_report(struct system sys, struct fact *fact, struct replicas_
     }
     fact->positions.controller = sys.core->leader;
     fact->positions.service = service_name(s);
-    fact->positions.order = s->phase == PHASE_COMPARING ? s->order : 0;
+    fact->positions.order = ledger_awaited(s) == COMMAND_COMPARE ? s->order : 0;
     fact->positions.members = report->members;
     fact->positions.count = (uint32_t)s->member_count;
 }
