@@ -127,8 +127,12 @@ static int64_t trusted_from_ms(const struct core *core, int32_t member)
         return 0;
     if (m->verdict == STATE_UNKNOWN)
         return node->reach_since_ms + JUDGED_MAX_MS;
-    bool has_same_boot = node_is_reached(node) && node->boot != 0; /* Otherwise booted_ms tells. */
-    return m->since_ms >= node->reach_since_ms || (has_same_boot && is_seen_from_outside(core, m))
+    /* A boot would have set booted_ms, but a restart that has lost its node may still be running.
+     */
+    bool is_untouched =
+        node_is_reached(node) && node->boot != 0 &&
+        ledger_instance_of(core, member)->restarted_ms + RETURN_MS < node->reach_since_ms;
+    return m->since_ms >= node->reach_since_ms || (is_untouched && is_seen_from_outside(core, m))
                ? 0
                : node->reach_since_ms + RETURN_MS;
 }
