@@ -343,6 +343,20 @@ static void open_group(void (*adjust)(struct core *core))
     arrive("AssAss", NULL);
 }
 
+TEST(checks_excuse_no_failed_stop_while_what_they_need_is_new)
+{
+    draft.services = 2;
+    memcpy(draft.members[1], draft.members[0], sizeof(draft.members[0]));
+    draft.adjust = with_group;
+    arrive("Asssfs", NULL);
+    bench_done(&b, ORDER_HOLD, "n1");
+    bench_end(&b, ORDER_STOP, "n2", RESULT_FAILED);
+    ck_assert_str_eq(commands(), "");
+    bench_wait(&b, RETURN_MS);
+    bench_end(&b, ORDER_STOP, "n2", RESULT_FAILED);
+    ck_assert_int_eq(core_service(b.core, 1)->active, 3);
+}
+
 TEST(a_service_is_not_stopped_while_the_one_that_it_requires_is_probed)
 {
     open_group(with_group);

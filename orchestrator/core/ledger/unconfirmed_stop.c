@@ -47,9 +47,13 @@ int64_t unconfirmed_stop_delay_ms(const struct core *core, const struct member *
 /* Once it is back, or, as it did not do so a moment ago, in a while. */
 static void ask_again(struct core *core, struct member *m)
 {
-    /* An isolated member is no standby until then, and its server may only have been starting. */
-    int64_t first_ms =
-        isolation_is_configured(core, m->service) ? REJOIN_AGAIN_MS : LEFTOVER_AGAIN_MS;
+    /* An isolated member is no standby until then, and its server may only have been starting. A
+     * service without an active member waits for this stop. */
+    bool is_awaited =
+        core->rules >= RULES_PLANNER && core_service(core, m->service)->active == NONE;
+    int64_t first_ms = isolation_is_configured(core, m->service) ? REJOIN_AGAIN_MS
+                       : is_awaited                              ? RETURN_MS
+                                                                 : LEFTOVER_AGAIN_MS;
     int64_t delay_ms = can_be_asked(core, m) ? unconfirmed_stop_delay_ms(core, m, first_ms) : 0;
     /* ONE-PRIMARY: the pauses stay short while a second instance is seen to be active. */
     if (core->rules >= RULES_PLANNER && delay_ms > LEFTOVER_AGAIN_MS &&

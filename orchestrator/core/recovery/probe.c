@@ -420,15 +420,14 @@ void probe_note_address(struct core *core, int32_t member, bool has_address)
 
 /* Commands such as "nginx -s stop" fail if nothing runs. One that hangs may have met an instance
  * that hangs, too. The checks of one that runs also fail without what it requires, and for a moment
- * after its return, which is worth a wait if there could be two primaries. */
+ * after its return. */
 static bool has_found_nothing(const struct core *core, int32_t member, const struct fact *stop)
 {
     int32_t service = core_member(core, member)->service;
     for (int32_t i = NONE; core->rules >= RULES_PLANNER &&
                            (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
         if (!dependency_is_up(core, i) ||
-            (core_service(core, service)->can_promote &&
-             core->at_ms < core_service(core, i)->state_since_ms + RETURN_MS))
+            core->at_ms < core_service(core, i)->state_since_ms + RETURN_MS)
             return false;
     return probe_of(core, member)->monitor == MONITOR_NONE &&
            probe_of(core, member)->instance == INSTANCE_POSSIBLE &&
