@@ -26,14 +26,19 @@ static int32_t find_need(const struct core *core, int32_t user, int32_t base, in
     return find_need(core, between, base, node);
 }
 
-/* Any member will do, so the need is for the one that will last longest. */
+/* Any member will do, so the need is for the one that will last longest. The wish to stop one
+ * never raises its rank, or what blocks that stop would come and go with the wish. */
 static int32_t find_last(const struct core *core, const struct service *s)
 {
     int32_t last = NEEDS_ANY;
     for (int32_t i = s->member_first, best = -1; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
+        bool is_there =
+            !node_is_unreachable(core_node_of(core, i)) && !ledger_instance_of(core, i)->is_halted;
         bool works = m->verdict <= STATE_WARNING && !node_is_unreachable(core_node_of(core, i));
-        int32_t rank = !ledger_is_interrupted(core, i)      ? (works ? 4 : 0)
+        int32_t rank = !ledger_is_interrupted(core, i)      ? (works      ? 4
+                                                               : is_there ? 2
+                                                                          : 0)
                        : ledger_running(m) == COMMAND_CLEAR ? 2 + works
                                                             : 1;
         last = rank > best ? i : last;
