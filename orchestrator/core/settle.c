@@ -197,6 +197,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     state = stop_request_review(core, service, state);
     if (state != s->verdict)
         change_verdict(core, service, state);
+    if (service_state_stalled_ms(core, s) > core->at_ms)
+        wake_by(s, service_state_stalled_ms(core, s));
     wake_by(s, pool_ms);
     wake_by(s, site_watch(core, s));
     return moved;

@@ -66,9 +66,19 @@ static bool awaits_primary(const struct core *core, int32_t service)
     if (core->rules >= RULES_PLANNER && awaited == COMMAND_CLEAR)
         awaited = COMMAND_STOP;
     return core->rules >= RULES_ISOLATION && s->verdict == STATE_CRITICAL &&
-           replication_of(core, service) != NULL &&
+           (core->rules >= RULES_PLANNER ? s->can_promote
+                                         : replication_of(core, service) != NULL) &&
            (awaited == COMMAND_STOP || awaited == COMMAND_RELEASE || awaited == COMMAND_COMPARE ||
             awaited == COMMAND_ARM || awaited == COMMAND_START);
+}
+
+int64_t service_state_stalled_ms(const struct core *core, const struct service *s)
+{
+    enum { STALLED_MS = 30000 };
+    return core->rules >= RULES_PLANNER && s->can_promote && s->is_tied &&
+                   ledger_progress(s) == GOAL_BETWEEN
+               ? s->since_ms + STALLED_MS
+               : NEVER_MS;
 }
 
 /* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment.
@@ -165,7 +175,7 @@ enum state service_state_judge(const struct core *core, int32_t service)
             state = STATE_WARNING;
     }
     if (of_rivals == STATE_CRITICAL || replication_takes_no_writes(core, service) ||
-        awaits_primary(core, service))
+        awaits_primary(core, service) || core->at_ms >= service_state_stalled_ms(core, s))
         return STATE_CRITICAL;
     enum state active =
         health_state(health_of_member(core, s->active), core_member(core, s->active)->verdict);

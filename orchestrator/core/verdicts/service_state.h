@@ -6,4 +6,8 @@
 
 enum state service_state_judge(const struct core *core, int32_t service);
 
+/* Returns when a demoted service has waited for other services so long that it counts as down,
+ * although its standbys pass their checks; NEVER_MS if it does not wait. */
+int64_t service_state_stalled_ms(const struct core *core, const struct service *s);
+
 #endif
