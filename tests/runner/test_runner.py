@@ -207,7 +207,7 @@ class Scopes(Case):
             count = sum(line[0].islower() for line in file)
         files = quick.read_planted_files()
         self.assertEqual(len(files), count)
-        self.assertIn("orchestrator/core/ledger/move_record.c", files["planted/explorer/grant.bug"])
+        self.assertIn("orchestrator/core/ledger/move_vips.c", files["planted/explorer/grant.bug"])
 
     def test_benchmarks_and_packages_refuse_a_build_without_optimization(self):
         def accepts(flags, *arguments):
