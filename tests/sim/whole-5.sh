@@ -8,4 +8,6 @@
 ./whole --servers 5 --scenario late_restart --seeds 8 || exit 1
 ./whole --servers 5 --scenario cuts --seconds 30 --seed 1798969291150 || exit 1
 ./whole --servers 5 --scenario health --seeds $((17 / ${SEEDS_DIVISOR:-1})) || exit 1
+# A follower that has lost its node for a moment must not move its head.
+./whole --servers 5 --seed 9105500801 || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 30 0

@@ -65,8 +65,13 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     const struct member *m = core_member(l->core, place);
     if (is_avoided(l->core, place))
         return _("it could not be started again");
-    if (verdict_needs_reach(l->core, l->s) && node_is_unreachable(core_node(l->core, m->node)))
-        return _("its node is unreachable");
+    const struct node *node = core_node(l->core, m->node);
+    if (verdict_needs_reach(l->core, l->s) && node_is_unreachable(node)) {
+        /* QUORUM-ACTS: a session that is lost for a moment is no reason to move a working head. */
+        if (l->core->at_ms >= node->reach_since_ms + RETURN_MS)
+            return _("its node is unreachable");
+        rule_wake(l->d, node->reach_since_ms + RETURN_MS);
+    }
     if (l->s->run == RUN_EVERYWHERE && m->verdict == STATE_CRITICAL && !ledger_is_busy(m) &&
         !ledger_is_halting(l->core, place) &&
         !(l->s->is_clone && ledger_is_unstarted(l->core, place)) &&
