@@ -254,8 +254,9 @@ bool out_is_brief(const struct ctl *ctl);
  * refused. */
 int print_forecast(const struct ctl *ctl, const char *query);
 
-/* A planned move may have turned into a failover, which the operator has to know. */
-void print_switched_off(const struct ctl *ctl, const json_t *status);
+/* A planned move may have turned into a failover, which the operator has to know. Names the nodes
+ * that have gone off since an earlier call with the same object `were_on`. */
+void print_switched_off(const struct ctl *ctl, const json_t *status, json_t *were_on);
 
 /* Take a node into maintenance, or out of it, as the options say. */
 int set_maintenance(const struct ctl *ctl);

@@ -430,6 +430,13 @@ play 'opinions 0 fine' # Only results from after the loss count.
 run 0 'batch,warning,' services batch -o csv
 play 'leading 1'
 
+# A drain names only the nodes that go off while it runs.
+play 'reach n1 0 gone'
+run 0 'n1 counts as off' fence n1 --done --yes
+check 'the drain begins' prints any 'in maintenance for' ctl drain n1 --yes --allow-outage
+cp "$work/out" "$work/drain"
+check 'n1 was off before' prints 1 '' grep 'was switched off; ' "$work/drain"
+
 # The metrics page.
 if have promtool prometheus && have curl curl; then
     play 'result web/n1/http 0 fine'

@@ -15,11 +15,15 @@ static void print_losses(const json_t *status, const char *node)
     }
 }
 
-void print_switched_off(const struct ctl *ctl, const json_t *status)
+void print_switched_off(const struct ctl *ctl, const json_t *status, json_t *were_on)
 {
-    FOR_EACH_JSON (node, json_object_get(status, "nodes"))
-        if (!ctl->is_json && strcmp(json_text(node, "fence"), "off") == 0)
-            printf("%s was switched off; 'ephorctl journal' shows why.\n", json_text(node, "name"));
+    FOR_EACH_JSON (node, json_object_get(status, "nodes")) {
+        const char *name = json_text(node, "name");
+        if (strcmp(json_text(node, "fence"), "off") != 0)
+            json_object_set_new(were_on, name, json_true());
+        else if (json_object_del(were_on, name) == 0 && !ctl->is_json)
+            printf("%s was switched off; 'ephorctl journal' shows why.\n", name);
+    }
 }
 
 static int ask(const struct ctl *ctl, const char *node)

@@ -119,7 +119,7 @@ static int report_end(const struct ctl *ctl, const struct move *move, const json
     return is_there && is_whole ? CTL_OK : CTL_FAILED;
 }
 
-static int wait_for_end(const struct ctl *ctl, const struct move *move)
+static int wait_for_end(const struct ctl *ctl, const struct move *move, json_t *were_on)
 {
     int64_t start_ms = now_mono_ms();
     char last[32] = "";
@@ -131,8 +131,8 @@ static int wait_for_end(const struct ctl *ctl, const struct move *move)
         const json_t *service =
             json_find(json_object_get(status, "services"), "name", move->service);
         const char *stage = find_stage(service);
+        print_switched_off(ctl, status, were_on);
         if (stage == NULL) {
-            print_switched_off(ctl, status);
             code = report_end(ctl, move, service, now_mono_ms() - start_ms);
             json_decref(status);
             return code;
@@ -238,8 +238,11 @@ static int move_service(const struct ctl *ctl, enum move_kind kind)
     }
     if (code == CTL_OK)
         code = request_move(ctl, status, service, &move, kind);
+    json_t *were_on = json_object();
+    print_switched_off(ctl, status, were_on);
     if (code == CTL_OK && (kind != MOVE_FAILOVER || ctl->waits))
-        code = wait_for_end(ctl, &move);
+        code = wait_for_end(ctl, &move, were_on);
+    json_decref(were_on);
     json_decref(status);
     return code;
 }
@@ -312,7 +315,7 @@ static size_t count_down(const struct ctl *ctl, const json_t *status, json_t *le
     return down;
 }
 
-static int wait_for_drain(const struct ctl *ctl, json_t *leaving)
+static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_on)
 {
     int64_t start_ms = now_mono_ms(), still_ms = start_ms;
     while (now_mono_ms() - start_ms < WAIT_MAX_MS) {
@@ -326,10 +329,10 @@ static int wait_for_drain(const struct ctl *ctl, json_t *leaving)
         if (moving > 0)
             still_ms = now_mono_ms();
         bool is_over = (left == 0 && moving == 0) || now_mono_ms() - still_ms > 2000;
+        print_switched_off(ctl, status, were_on);
         if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
             count_down(ctl, status, leaving, true);
-            print_switched_off(ctl, status);
         }
         json_decref(status);
         if (is_over && left == 0 && !ctl->is_json)
@@ -356,8 +359,9 @@ int ask_drain(const struct ctl *ctl)
         code = set_maintenance(ctl);
     if (code != CTL_OK)
         return code;
-    json_t *leaving = json_object();
-    code = wait_for_drain(ctl, leaving);
+    json_t *leaving = json_object(), *were_on = json_object();
+    code = wait_for_drain(ctl, leaving, were_on);
     json_decref(leaving);
+    json_decref(were_on);
     return code;
 }
