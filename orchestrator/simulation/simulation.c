@@ -197,14 +197,15 @@ static struct simulated_order *find_room(struct simulation *p)
     return NULL;
 }
 
-/* It would find the same again. A first probe is taken to find nothing. */
+/* It would find the same again. A first probe, or one after a start, is taken to find nothing. */
 static bool is_repeated_probe(const struct core *core, const struct order *order)
 {
     if (order->kind != ORDER_PROBE)
         return false;
-    const struct member_probe *probe =
-        probe_of(core, dependency_member_on(core, order->service, order->node));
-    return probe->instance != INSTANCE_UNPROBED || probe->failure[0] != '\0';
+    int32_t member = dependency_member_on(core, order->service, order->node);
+    const struct member_probe *probe = probe_of(core, member);
+    return (probe->instance != INSTANCE_UNPROBED && !probe_follows_launch(core, member)) ||
+           probe->failure[0] != '\0';
 }
 
 void simulation_order(void *data, const struct order *order)
