@@ -9,7 +9,7 @@
 
 enum { CHECKS = GEN_NODES * (2 * GEN_SERVICES + 2) };
 enum { RETRY_MS = 500, TIMEOUT_MS = 5000, RECHECK_MS = 100, LOST_MS = 1000, LOGIN_MS = 200 };
-enum { READING_MS = 2000, REFRESH_MS = 20000 };
+enum { READING_MS = 2000, REFRESH_MS = 20000, ASYNCHRONOUS_REFRESH_MS = 10000 };
 
 struct result {
     enum state state;
@@ -254,8 +254,10 @@ void core_checker_read_positions(struct core_cluster *c, int32_t s, uint64_t ord
     reader->repeats =
         order != 0 || is_stalled || reader->changes != c->w->changes ? 2 : reader->repeats - 1;
     reader->changes = c->w->changes;
+    int64_t refresh_ms =
+        gen_is(&c->w->in.services[s], TRAIT_SYNCHRONOUS) ? REFRESH_MS : ASYNCHRONOUS_REFRESH_MS;
     if (reader->has_reported && reader->repeats <= 0 &&
-        c->w->now_ms < reader->reported_ms + REFRESH_MS)
+        c->w->now_ms < reader->reported_ms + refresh_ms)
         return;
     reader->reported_ms = c->w->now_ms;
     reader->has_reported = true;

@@ -20,6 +20,7 @@ void gen_instances_review(struct gen_judge *j, int32_t s)
         r->is_end_known = false;
     }
     r->failed_stops &= nodes;
+    r->commanded &= ~nodes;
 }
 
 void gen_instances_note_end(struct gen_judge *j, const struct gen_command *c)
@@ -37,6 +38,7 @@ void gen_instances_note_end(struct gen_judge *j, const struct gen_command *c)
         r->demoted_node = GEN_NONE;
     r->is_start_failed = gen_activates(j->w, c) && c->status != 0;
     r->is_end_known |= c->node == r->active_node;
+    r->commanded |= GEN_BIT(c->node);
 }
 
 /* ---------------------------------------------------------------- one instance */
@@ -117,6 +119,12 @@ static const char *distance(const struct gen_judge *j, int32_t dependant, int32_
     return gen_has(j->w->in.services[dependant].required, required) ? "direct" : "indirect";
 }
 
+static bool has_crashed(const struct gen_judge *j, int32_t s, int32_t node)
+{
+    const struct gen_record *r = &j->records[s];
+    return !gen_has(r->commanded, node) && j->nodes[node].booted_ms < r->instance_ms[node];
+}
+
 /* Returns why Ephor has to know that the service has no active instance, or NULL. */
 static const char *find_proof(const struct gen_judge *j, int32_t s)
 {
@@ -127,8 +135,9 @@ static const char *find_proof(const struct gen_judge *j, int32_t s)
     FOR_EACH_BIT (n, j->w->in.services[s].members) /* Another instance has only just ended. */
         if (r->instance_ms[n] != GEN_NEVER &&
             gen_is_recent(j, r->instance_ms[n], gen_notice_ms(j, s)) &&
-            (gen_is_exclusive(&j->w->in.services[s]) ? n != r->active_node && gen_has(r->claims, n)
-                                                     : !gen_is_reached(j, n)))
+            (gen_is_exclusive(&j->w->in.services[s])
+                 ? n != r->active_node && gen_has(r->claims, n)
+                 : !gen_is_reached(j, n) || has_crashed(j, s, n)))
             return NULL;
     if (r->active_ms == GEN_NEVER)
         return "stopping";

@@ -97,6 +97,7 @@ struct gen_record { /* of one service */
     int32_t first_node;             /* It was active there before Ephor arrived; or GEN_NONE. */
     int64_t instance_ms[GEN_NODES]; /* It was last active there then. */
     bool is_end_known;              /* Ephor has ended that instance itself. */
+    uint32_t commanded;             /* bits of nodes: A command has ended the instance there. */
     bool is_start_failed;           /* Its latest command was a start, and has failed. */
     uint32_t failed_stops;          /* bits of nodes */
     uint32_t failed_halts;          /* the same of instances that run, but are not active */
