@@ -5,6 +5,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -95,8 +96,7 @@ static struct age count_unread_time(const struct core *core, const struct replic
 static bool is_outdated(const struct core *core, const struct replication *r,
                         const struct service *s)
 {
-    return age_may_exceed(count_unread_time(core, r, s),
-                          (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
+    return replication_is_too_long(r, count_unread_time(core, r, s));
 }
 
 void move_compare_note_end(struct core *core, int32_t service)
@@ -230,15 +230,20 @@ static void choose_member(const struct core *core, const struct replication *r,
     promotion_choose(core, r, &terms, best);
 }
 
-/* A lease can end over a short gap of the network. If the old primary is back and fit, none of its
- * writes need be lost. */
+/* A lease or a check can fail over a short gap of the network. If the old primary is back and fit,
+ * or the goal was to begin there again, none of its writes need be lost. */
 static void avoid_loss(const struct core *core, const struct replication *r, struct promotion *best)
 {
     const struct service *s = core_service(core, r->service);
     struct promotion back;
-    if (s->fencing != FENCING_LEASE || best->member == NONE || best->loss == 0 || r->accepts_loss ||
-        !is_source_there(core, s) ||
-        (!ledger_was_moved_by(s, RULE_ROLE_LEASE) && !core_is_fit(core, s->from, NULL)))
+    if (best->member == NONE || best->loss == 0 || r->accepts_loss || !is_source_there(core, s))
+        return;
+    bool is_fit = core_is_fit(core, s->from, NULL);
+    bool may_go_on =
+        s->fencing == FENCING_LEASE && (is_fit || ledger_was_moved_by(s, RULE_ROLE_LEASE));
+    if (core->rules >= RULES_PLANNER)
+        may_go_on |= s->target == s->from || (is_fit && fit_is_ready(core, s->from));
+    if (!may_go_on)
         return;
     promotion_choose(core, r, &(struct promotion_terms){.pinned = s->from, .except = NONE}, &back);
     if (back.member != NONE && back.loss == 0)
@@ -263,8 +268,10 @@ bool move_compare_end(struct core *core, int32_t service, struct effects *effect
     if (can_improve(core, r, &best))
         return false;
     avoid_loss(core, r, &best);
+    /* A target that has become unfit had no chance to catch up. */
+    bool was_tried = core->rules < RULES_PLANNER || core_is_fit(core, s->target, NULL);
     if (best.member == NONE && r->is_planned)
-        r->retry_ms = core->at_ms + PLANNED_AGAIN_MS;
+        r->retry_ms = core->at_ms + (was_tried ? PLANNED_AGAIN_MS : OUTAGE_PAUSE_MS);
     if (best.member == NONE && core->rules >= RULES_DATA)
         r->accepts_loss = false; /* It was accepted for the target, not for the way back. */
     set_target(core, service, best.member != NONE ? best.member : way_back(core, r));

@@ -162,7 +162,8 @@ static bool is_outsider(const struct judge *j, int32_t member)
 {
     const struct replica *replica = replication_replica(j->core, j->r, member);
     struct position common = replica->position;
-    if (j->core->rules < RULES_PLANNER || replica->rejoin_tries == 0 || !j->r->floor.is_known ||
+    bool has_rejoined = replica->rejoin_tries == 0 && replica->rejoin_ms == 0;
+    if (j->core->rules < RULES_PLANNER || has_rejoined || !j->r->floor.is_known ||
         !position_has_diverged(&common, &j->r->seen))
         return false;
     position_keep_common(&common, &j->r->seen);
@@ -208,11 +209,22 @@ static bool is_known_loss_allowed(const struct judge *j, int32_t candidate, stru
     return f->loss <= j->r->max_lag || reject_loss(j, candidate, f, true, limit);
 }
 
+/* The comparison would refuse every member, but only after this primary had been fenced. */
+static bool serves_unread(const struct judge *j)
+{
+    const struct service *s = core_service(j->core, j->r->service);
+    return j->core->rules >= RULES_PLANNER && !ledger_is_moving(s) && s->active != NONE &&
+           core_member(j->core, s->active)->verdict <= STATE_WARNING &&
+           node_standing(core_node_of(j->core, s->active)) == STANDING_LOST &&
+           replication_is_too_long(j->r, replication_served_age(j->core, j->r, j->core->at_ms));
+}
+
 static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
 {
     if (!is_known_loss_allowed(j, candidate, f))
         return false;
-    if (j->has_final || (j->r->seen.is_known && !j->r->is_outdated && !j->r->is_unwatched))
+    if (j->has_final ||
+        (j->r->seen.is_known && !j->r->is_outdated && !j->r->is_unwatched && !serves_unread(j)))
         return true;
     return reject(f, true, _("lacks an unknown amount: the last position of %s is not known"),
                   core_node_of(j->core, j->primary)->name);

@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/decide.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
@@ -111,7 +112,11 @@ static void end_rejoin(struct core *core, int32_t member, const char *failure,
         verdict_ask(core, m->checks, effects);
     } else if (r != NULL && replication_replica(core, r, member)->rejoin_ms == 0) {
         struct replica *replica = replication_replica(core, r, member);
-        replica->rejoin_ms = core->at_ms + ((int64_t)REJOIN_AGAIN_MS << replica->rejoin_tries);
+        int64_t pause_ms = (int64_t)REJOIN_AGAIN_MS << replica->rejoin_tries;
+        if (core->rules >= RULES_PLANNER && pause_ms > OUTAGE_PAUSE_MS &&
+            replication_takes_no_writes(core, m->service))
+            pause_ms = OUTAGE_PAUSE_MS;
+        replica->rejoin_ms = core->at_ms + pause_ms;
         replica->rejoin_tries += replica->rejoin_tries < REJOIN_DOUBLINGS_MAX;
     }
 }

@@ -465,6 +465,14 @@ void replication_note_promotion(struct core *core, int32_t service)
     forget_errant(core, r);
 }
 
+void replication_note_demotion(struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    struct position *position = r == NULL ? NULL : &replication_replica(core, r, member)->position;
+    if (position != NULL && position->role == POSITION_PRIMARY)
+        position->role = POSITION_ANY_ROLE;
+}
+
 /* ---------------------------------------------------------------- questions */
 
 struct age replication_reading_age(const struct core *core, const struct replication *r,
@@ -479,6 +487,12 @@ struct age replication_served_age(const struct core *core, const struct replicat
     if (r->cut_off_ms != 0 && r->cut_off_ms < until_ms)
         until_ms = r->cut_off_ms;
     return age_of_instant(core, serving_of(r), until_ms);
+}
+
+bool replication_is_too_long(const struct replication *r, struct age unread)
+{
+    return age_may_exceed(unread,
+                          (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
 }
 
 int32_t replication_count_copies(const struct replication *r)

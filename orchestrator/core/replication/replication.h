@@ -106,6 +106,12 @@ void replication_forget_positions(struct core *core, struct replication *r);
 /* The target of the move is the primary from now on, and the others have to follow it. */
 void replication_note_promotion(struct core *core, int32_t service);
 
+/* May a primary have written any amount if it has served so long without a reading? */
+bool replication_is_too_long(const struct replication *r, struct age unread);
+
+/* Its last reading no longer shows its role. */
+void replication_note_demotion(struct core *core, int32_t member);
+
 /* May the new primary lack writes that it once had, so that it must be read before a rejoin? */
 bool replication_is_unproven(const struct core *core, const struct replication *r);
 

@@ -79,8 +79,11 @@ static int64_t critical_ms(const struct replication *r)
 static bool shows_no_writes(const struct core *core, const struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
-    if (s->active == NONE || ledger_progress(s) < GOAL_STARTED ||
-        (ledger_is_moving(s) && !needs_old_primary(core, r)))
+    /* A goal may wait for other services for any time, and changes nothing until then. */
+    bool is_untouched =
+        !ledger_is_moving(s) || (core->rules >= RULES_PLANNER && ledger_progress(s) == GOAL_SET);
+    if (s->active == NONE ||
+        (!is_untouched && (ledger_progress(s) < GOAL_STARTED || !needs_old_primary(core, r))))
         return false;
     const struct position *own = position_of(core, r, s->active);
     if (own->role == POSITION_STANDBY)
