@@ -100,10 +100,11 @@ static bool is_second(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    bool is_unwanted = s->active != NONE ? s->active != member : s->rule == RULE_ORDERED;
     return core->rules >= RULES_PLANNER && core_member_more(core, m)->failed_stops > 0 &&
-           is_seen_active(core, member) && s->fencing != FENCING_NONE && s->active != NONE &&
-           s->active != member && !ledger_is_moving(s) &&
-           core_node(core, m->node)->fence_timeout_ms > 0 && !node_is_off(core_node(core, m->node));
+           is_seen_active(core, member) && s->fencing != FENCING_NONE && is_unwanted &&
+           !ledger_is_moving(s) && core_node(core, m->node)->fence_timeout_ms > 0 &&
+           !node_is_off(core_node(core, m->node));
 }
 
 /* PROBE-FIRST: a service waits for a node that has died before it was known what runs there. One
@@ -308,6 +309,22 @@ int64_t fence_affordable_ms(const struct core *core, const struct node *node)
                                                 core->fences_max);
 }
 
+/* When a network returns, its nodes answer one after the other. The silence of this one therefore
+ * counts only since another member of the service has been reached. */
+static int64_t find_silence_ms(const struct core *core, const struct node *node, int32_t service)
+{
+    int64_t lost_ms = controllers_lost_node_ms(core, node), reached_ms = NEVER_MS;
+    if (core->rules < RULES_PLANNER || service == NONE)
+        return lost_ms;
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct node *other = core_node_of(core, i);
+        if (node_is_reached(other) && other->reach_since_ms < reached_ms)
+            reached_ms = other->reach_since_ms;
+    }
+    return reached_ms != NEVER_MS && reached_ms > lost_ms ? reached_ms : lost_ms;
+}
+
 /* Rule 23 has a time and a budget. */
 static bool is_too_soon(const struct core *core, int32_t i, const struct fence_wish *wish,
                         struct rule_trace *trace, struct decision *d)
@@ -315,7 +332,7 @@ static bool is_too_soon(const struct core *core, int32_t i, const struct fence_w
     const struct node *node = core_node(core, i);
     int64_t budget_ms = fence_affordable_ms(core, node);
     int64_t after_ms =
-        (node_is_reached(node) ? wish->since_ms : controllers_lost_node_ms(core, node)) +
+        (node_is_reached(node) ? wish->since_ms : find_silence_ms(core, node, wish->service)) +
         core->fence_after_ms;
     char wait[32];
     if (core->at_ms < after_ms) {
