@@ -337,6 +337,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     int64_t doubted_ms;     /* A stop has failed then, which may still have ended it. */
     int64_t restarted_ms;   /* The command of its newest restart has ended then. */
     bool is_restart_failed; /* That command has reported a failure. */
+    bool is_restart_lost;   /* Or Ephor has lost its node then, and it may have gone on. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
     bool owes_halt;         /* What it requires was stopped, but it could not be. */

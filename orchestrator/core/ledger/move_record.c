@@ -8,6 +8,7 @@
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/move_vips.h"
+#include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -249,7 +250,10 @@ static void stop(struct core *core, struct service *s, struct effects *effects)
     if (s->order != core->index) /* Otherwise this entry has told the decision. */
         journal_add(effects, SEVERITY_INFO, EVENT_ORDER, service_name(s), "%s it on %s",
                     s->run == RUN_ACTIVE ? "stop" : "demote", core_node_of(core, s->from)->name);
-    open_command(core, s, PHASE_STOPPING, service_settings(s)->stop_timeout_ms);
+    /* Its node first finishes a restart that Ephor has abandoned. */
+    int64_t busy_ms = restart_latest_end_ms(core, s->from) - core->at_ms;
+    open_command(core, s, PHASE_STOPPING,
+                 service_settings(s)->stop_timeout_ms + (busy_ms > 0 ? busy_ms : 0));
     core_change_service(core, s)->stop_sent_ms = core->at_ms;
 }
 
@@ -545,6 +549,7 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
     } else if (s->phase == PHASE_STOPPING && is_done) {
         unconfirmed_stop_forget(core, s->from);
         probe_note_stop(core, s->from, f);
+        replication_note_demotion(core, s->from);
         if (s->run == RUN_ACTIVE)
             ledger_forget_definition(core, s->from);
         note_stopped(core, s);

@@ -48,6 +48,15 @@ int64_t restart_begin_ms(const struct core *core, int32_t member)
            service_settings(core_service(core, m->service))->restart_timeout_ms;
 }
 
+int64_t restart_latest_end_ms(const struct core *core, int32_t member)
+{
+    const struct member_instance *instance = ledger_instance_of(core, member);
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    return instance->is_restart_lost
+               ? instance->restarted_ms + service_settings(s)->restart_timeout_ms
+               : 0;
+}
+
 void restart_note_decision(struct core *core, int32_t member, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -229,7 +238,6 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             end_halt(core, i, f->outcome.result == RESULT_DONE, effects);
         } else if (m->step == STEP_STOPPING) {
             unconfirmed_stop_outcome(core, i, f, effects);
-            probe_note_stop(core, i, f);
         } else if (m->step == STEP_DETACHING) {
             detach_outcome(core, i, f, effects);
         } else if (m->step == STEP_REJOINING) {
@@ -331,12 +339,13 @@ static void forget_halt(struct core *core, struct member *m)
             core_change_member(core, m)->instance.owes_halt = false;
 }
 
-static void note_end_of_command(struct core *core, struct member *m, bool has_failed)
+static void note_end_of_command(struct core *core, struct member *m, enum order_result result)
 {
     struct member_instance *instance = &core_change_member(core, m)->instance;
     instance->is_halted = false;
     instance->restarted_ms = core->at_ms;
-    instance->is_restart_failed = has_failed;
+    instance->is_restart_failed = result != RESULT_DONE && result != RESULT_UNKNOWN;
+    instance->is_restart_lost = result == RESULT_UNKNOWN;
 }
 
 static void want_restart(struct core *core, const struct decision *d, struct effects *effects)
@@ -369,9 +378,10 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
         budget_refund(&more->restarts);
         more->tries -= more->tries > 0;
     }
+    bool is_reached = node_is_reached(core_node(core, m->node));
     if (m->step == STEP_RESTARTING) /* Its start may have taken place. */
-        note_end_of_command(core, m, false);
-    if (m->step == STEP_RESTARTING && node_is_reached(core_node(core, m->node))) /* It goes on. */
+        note_end_of_command(core, m, is_reached ? RESULT_DONE : RESULT_UNKNOWN);
+    if (m->step == STEP_RESTARTING && is_reached) /* It goes on. */
         core_change_member(core, m)->instance.restarted_ms = m->wake_ms - ORDER_SLACK_MS;
     restart_set_step(core, m, STEP_IDLE, 0);
     if (step->action == ACTION_END_CURED && m->rule == RULE_ORDERED)
@@ -434,7 +444,7 @@ void restart_take_step(struct core *core, const struct plan_step *step, struct e
             probe_note_start(core, d->target, effects);
         open_clone_command(core, step, effects);
     } else if (step->action == ACTION_CONFIRM_RESTART) {
-        note_end_of_command(core, m, false);
+        note_end_of_command(core, m, RESULT_DONE);
         begin_confirm(core, m, m->step == STEP_CLEARING);
     } else {
         end_restart(core, step, effects);
@@ -451,8 +461,7 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
                          is_relied_on(core_service(core, m->service));
     /* A command that has used up its time may have left a slow start behind. */
     bool has_timed_out = core->at_ms >= m->wake_ms - ORDER_SLACK_MS;
-    note_end_of_command(core, m,
-                        result != RESULT_DONE && result != RESULT_UNKNOWN && !has_timed_out);
+    note_end_of_command(core, m, has_timed_out ? RESULT_DONE : result);
     if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
         restart_set_step(core, m, STEP_IDLE, 0);
         m->rule = RULE_NONE;

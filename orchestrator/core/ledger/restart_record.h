@@ -42,4 +42,7 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
  * tried again at once, unless the last one has only just ended. */
 void restart_note_outage(struct core *core, int32_t service, bool begins);
 
+/* Returns until when a restart that has lost its node may go on there, or 0. */
+int64_t restart_latest_end_ms(const struct core *core, int32_t member);
+
 #endif

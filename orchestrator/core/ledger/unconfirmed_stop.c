@@ -155,6 +155,19 @@ bool unconfirmed_stop_advance(struct core *core, int32_t member, struct effects 
     return true;
 }
 
+static void stop_succeeded(struct core *core, int32_t member, const struct fact *f,
+                           struct effects *effects)
+{
+    struct member *m = core_member(core, member);
+    end_stop(m);
+    unconfirmed_stop_forget(core, member);
+    if (core_service(core, m->service)->run == RUN_ACTIVE)
+        ledger_forget_definition(core, member);
+    journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME, service_name(core_service(core, m->service)),
+                "%s on %s: %s", order_kind_name(f->outcome.kind), f->outcome.node,
+                result_name(f->outcome.result));
+}
+
 void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
                               struct effects *effects)
 {
@@ -165,19 +178,13 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
         ledger_forget_definition(core, member);
         return;
     }
-    if (f->outcome.result != RESULT_DONE) {
+    if (f->outcome.result == RESULT_DONE)
+        stop_succeeded(core, member, f, effects);
+    else
         stop_failed(core, m,
                     f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result),
                     effects);
-        return;
-    }
-    end_stop(m);
-    unconfirmed_stop_forget(core, member);
-    if (core_service(core, m->service)->run == RUN_ACTIVE)
-        ledger_forget_definition(core, member);
-    journal_add(effects, SEVERITY_INFO, EVENT_OUTCOME, service_name(core_service(core, m->service)),
-                "%s on %s: %s", order_kind_name(f->outcome.kind), f->outcome.node,
-                result_name(f->outcome.result));
+    probe_note_stop(core, member, f);
 }
 
 bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s)

@@ -12,6 +12,7 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/plan/order.h"
+#include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/command_limit.h"
 #include "orchestrator/core/rules/decide.h"
@@ -126,16 +127,19 @@ static bool is_allowed(const struct core *core, int32_t member, bool is_automati
            !decide_is_held(core, m->node, m->service, NULL, d);
 }
 
+/* The service beneath has decided whether its stop is worth a lost node. Stricter terms would keep
+ * it waiting for ever. */
 static bool is_blocked(const struct core *core, int32_t member, struct stop_terms terms,
                        struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    terms.may_fence_lost = order_find_going_on(core, m->service, m->node).is_urgent;
+    struct going going = order_find_going_on(core, m->service, m->node);
+    terms.may_fence_lost = going.service != NONE && !going.is_gone;
     return order_is_blocked_on(core, member, terms, NULL, d);
 }
 
 /* A primary needs its standbys for as long as it takes writes, so they wait for its demotion too.
- */
+ * One that is lost can be isolated only while they run. */
 static bool awaits_demotion(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
@@ -144,8 +148,10 @@ static bool awaits_demotion(const struct core *core, int32_t member)
         return false;
     int32_t node = core_member(core, s->active)->node;
     struct decision unused;
+    bool can_end = node_is_reached(core_node(core, node)) ||
+                   (isolation_is_configured(core, service) && !ledger_has_failed_stop(s));
     return s->active == member ||
-           (replication_of(core, service) != NULL && node_is_reached(core_node(core, node)) &&
+           (replication_of(core, service) != NULL && can_end &&
             (s->is_stopped || order_find_going(core, service).service != NONE) &&
             !decide_is_held(core, node, service, NULL, &unused));
 }
@@ -187,6 +193,15 @@ static enum action halt(const struct core *core, int32_t member, struct decision
     return ACTION_END_RESTART;
 }
 
+static bool goes_to(const struct core *core, int32_t service, int32_t member)
+{
+    const struct service *s = core_service(core, service);
+    struct decision d = {.target = NONE, .wake_ms = NEVER_MS};
+    return ledger_is_moving(s)
+               ? ledger_goal(s).member == member
+               : plan_goal(core, service, NULL, &d) == ACTION_SET_GOAL && d.target == member;
+}
+
 /* Clients would otherwise return to an address that is about to move, and lose it once more. */
 static bool lets_heir_start(const struct core *core, int32_t member, struct decision *d)
 {
@@ -201,7 +216,7 @@ static bool lets_heir_start(const struct core *core, int32_t member, struct deci
         const struct member *other = core_member(core, i);
         if (i == member || (place == NONE ? !core_node(core, m->node)->in_maintenance : i != place))
             continue;
-        if (ledger_is_busy(other) || order_awaits_launch(core, i)) {
+        if (ledger_is_busy(other) || order_awaits_launch(core, i) || goes_to(core, m->service, i)) {
             rule_decide(d, NULL, RULE_BUSY, "waiting for its start on %s",
                         core_node(core, other->node)->name);
             return true;

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/sites.h"
 
 bool look_want(struct look *l, int32_t target, const char *why)
@@ -36,13 +37,20 @@ static bool can_start_again(const struct look *l)
            fit_is_again(l->core, l->s->active);
 }
 
+static bool has_no_moves(const struct look *l)
+{
+    return settings_limit_moves(service_settings(l->head)) &&
+           move_limits_has_none_left(l->core, l->head, NULL,
+                                     &(struct decision){.wake_ms = NEVER_MS});
+}
+
 bool look_fail_over(struct look *l, const char *why)
 {
     int32_t best = fit_best_allowed(l->core, look_head(l), l->wish.rule, l->d);
     if (l->is_own && l->wish.rule == RULE_MOVE && promotion_can_stay(l->core, l->service))
         return look_want(l, l->s->active, why);
     bool stays = best == NONE || site_bars_move(l->core, best, l->wish.rule, l->d) ||
-                 (l->head != l->s && !fit_is_ready(l->core, best));
+                 (l->head != l->s && (!fit_is_ready(l->core, best) || has_no_moves(l)));
     if (stays && can_start_again(l))
         return look_want(l, l->s->active, why);
     if (l->is_own && l->head != l->s)

@@ -139,6 +139,13 @@ static bool has_recovered(const struct move *m)
            works(m, m->goal.origin) && node_is_reached(core_node(m->core, origin->node));
 }
 
+/* Its start has failed, but it has begun to serve since then, which is worth more than its stop. */
+static bool has_started_after_all(const struct move *m)
+{
+    return m->s->run == RUN_ACTIVE && ledger_has_failed_start(m->s) && works(m, m->goal.origin) &&
+           core_member(m->core, m->goal.origin)->checks != NONE;
+}
+
 static bool is_request_over(const struct move *m)
 {
     if (m->goal.rule == RULE_STOPPED)
@@ -158,7 +165,7 @@ static bool check_reason(struct move *m)
         core_member_more(m->core, core_member(m->core, m->goal.origin));
     if (origin->avoid_until_ms > m->core->at_ms || origin->unconfirmed_stop_ms != 0 ||
         !(is_for_others ? order_find_going(m->core, m->service).service == NONE
-                        : has_recovered(m) || is_request_over(m)))
+                        : has_recovered(m) || is_request_over(m) || has_started_after_all(m)))
         return false;
     rule_decide(m->d, NULL, m->goal.rule, "its reason has passed");
     return abandon(m);
@@ -184,13 +191,6 @@ static bool await_users(struct move *m)
 }
 
 /* ---------------------------------------------------------------- the old instance */
-
-/* Its start has failed, but it has begun to serve since then, which is worth more than its stop. */
-static bool has_started_after_all(const struct move *m)
-{
-    return m->s->run == RUN_ACTIVE && ledger_has_failed_start(m->s) && works(m, m->goal.origin) &&
-           core_member(m->core, m->goal.origin)->checks != NONE;
-}
 
 /* Returns the step that ends the old instance without the word of its node. */
 static enum action choose_force(const struct move *m)

@@ -110,13 +110,17 @@ static bool is_urgent_cause(enum rule rule, int32_t origin, int32_t target)
     return rule == RULE_PLACE || (cause_urgency(rule) == MOVE_FAILURE && target != origin);
 }
 
-/* Unless Ephor has demoted it, only a position or a monitor can tell that it lacks that role. */
+/* Unless Ephor has demoted it or knows another primary, only a position or a monitor can tell that
+ * it lacks that role. */
 static bool may_have_role(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
     const struct replication *r = replication_of(core, service);
-    if (r != NULL)
-        return replication_replica(core, r, member)->position.role != POSITION_STANDBY;
+    if (r != NULL) {
+        uint8_t role = replication_replica(core, r, member)->position.role;
+        return role == POSITION_PRIMARY ||
+               (role != POSITION_STANDBY && replication_primary(core, r) == NONE);
+    }
     return core_service(core, service)->can_promote &&
            probe_of(core, member)->monitor != MONITOR_AGENT &&
            probe_of(core, member)->instance != INSTANCE_MANAGED;
@@ -271,8 +275,10 @@ int32_t order_find_active_user(const struct core *core, int32_t service)
 int32_t order_find_user_of(const struct core *core, int32_t member)
 {
     int32_t service = core_member(core, member)->service;
-    bool is_last = core_service(core, service)->active == NONE &&
-                   core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0;
+    const struct service *s = core_service(core, service);
+    bool is_last = s->active == NONE && !s->is_spread &&
+                   (s->is_stopped ||
+                    core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0);
     int32_t i =
         is_last || order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;
     return i != NONE ? i : find_user(core, service, member);
@@ -308,8 +314,11 @@ int64_t order_retry_ms(const struct core *core, const struct service *s)
         first_ms = service_settings(s)->hold_down_ms;
     int64_t delay_ms = unconfirmed_stop_delay_ms(core, core_member(core, s->active), first_ms);
     int64_t most_ms = first_ms > OUTAGE_PAUSE_MS ? first_ms : OUTAGE_PAUSE_MS;
-    bool is_urgent =
-        delay_ms > most_ms && tie_walk_finds_outage(core, core_member(core, s->active)->service);
+    int32_t service = core_member(core, s->active)->service;
+    /* A group stays split until then, and without dependants a try interrupts no other service. */
+    bool is_left_behind = !s->has_users && dependency_head(core, service) != service &&
+                          order_place_of_group(core, service) != s->active;
+    bool is_urgent = delay_ms > most_ms && (is_left_behind || tie_walk_finds_outage(core, service));
     return core_service_more(core, s)->moved_ms + (is_urgent ? most_ms : delay_ms);
 }
 
@@ -321,6 +330,19 @@ static bool explain_unreachable(const struct service *s, const struct node *node
                 "fence %s%s'",
                 service_name(s), node->name, node->name,
                 node->fence_timeout_ms > 0 ? "" : " --done");
+    return true;
+}
+
+/* A failed stop is no stop, also on a former member. Only an outage is worth overlooking that. */
+static bool has_stuck_leftover(const struct core *core, const struct service *s,
+                               struct rule_trace *trace, struct decision *d)
+{
+    int32_t i = ledger_find_leftover(core, s);
+    if (i == NONE || core_member_more(core, core_member(core, i))->failed_stops == 0 ||
+        !findings_show_active(core, i) || s->fencing == FENCING_NONE)
+        return false;
+    rule_decide(d, trace, RULE_STOP_FAILED, "%s has to stop first, but its stop on %s has failed",
+                service_name(s), core_node_of(core, i)->name);
     return true;
 }
 
@@ -336,6 +358,9 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
         detached = s->from;
     if (detached != NONE)
         return explain_unreachable(s, core_node_of(core, detached), trace, d);
+    if (!terms.may_fence_lost && !is_left_alone(core, service, base) &&
+        has_stuck_leftover(core, s, trace, d))
+        return true;
     if ((ledger_is_moving(s) && !ledger_has_failed_stop(s)) || s->active == NONE ||
         is_left_alone(core, service, base) || s->fencing == FENCING_NONE ||
         ledger_instance_of(core, s->active)->is_declared)

@@ -56,6 +56,17 @@ bool reason_is_away_from_head(struct look *l)
     return look_want(l, place, why);
 }
 
+/* QUORUM-ACTS: if only the leader has lost it, another controller takes the lead. */
+static bool is_lost_to_most(const struct core *core, const struct node *node)
+{
+    int32_t surplus = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++)
+        if (core_sees(core, seat))
+            surplus +=
+                (node->reach_by[seat - 1] == REACH_DOWN) - (node->reach_by[seat - 1] == REACH_UP);
+    return node_is_unreachable(node) && surplus >= 0;
+}
+
 /* Returns why a follower cannot be active on the node of its head, or NULL. */
 static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
 {
@@ -66,8 +77,8 @@ static const char *find_misfit(const struct look *l, char text[TEXT_SIZE])
     if (is_avoided(l->core, place))
         return _("it could not be started again");
     const struct node *node = core_node(l->core, m->node);
-    if (verdict_needs_reach(l->core, l->s) && node_is_unreachable(node)) {
-        /* QUORUM-ACTS: a session that is lost for a moment is no reason to move a working head. */
+    if (verdict_needs_reach(l->core, l->s) && is_lost_to_most(l->core, node)) {
+        /* A session that is lost for a moment is no reason to move a working head. */
         if (l->core->at_ms >= node->reach_since_ms + RETURN_MS)
             return _("its node is unreachable");
         rule_wake(l->d, node->reach_since_ms + RETURN_MS);

@@ -117,7 +117,10 @@ bool reason_has_no_place(struct look *l)
         bool is_pending =
             !m->is_known || order_awaits_launch(l->core, i) ||
             (verdict_needs_reach(l->core, l->s) && node_standing(node) == STANDING_SILENT);
-        if (!is_pending || (best != NONE && m->priority <= core_member(l->core, best)->priority))
+        /* The best one so far may have to displace a service that is to be apart. */
+        bool is_no_better =
+            best != NONE && !l->s->is_apart && m->priority <= core_member(l->core, best)->priority;
+        if (!is_pending || is_no_better)
             continue;
         rule_wake(l->d, end_ms);
         rule_decide(l->d, l->trace, RULE_WAITING, "waiting for the first results from %s",

@@ -42,7 +42,8 @@ static bool awaits_users(const struct core *core, const struct member *m)
         if (ledger_is_moving(core_service(core, i)) && (i == m->service || !ledger_is_moving(s)) &&
             order_takes_over(core, core_service(core, i)))
             return false;
-    return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN) &&
+    bool has_lapsed = ledger_progress(s) == GOAL_SET && ledger_was_moved_by(s, RULE_ROLE_LEASE);
+    return (s->active == NONE || ledger_progress(s) == GOAL_BETWEEN || has_lapsed) &&
            order_find_active_user(core, m->service) != NONE;
 }
 

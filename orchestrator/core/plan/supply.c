@@ -23,6 +23,11 @@
 
 enum supply { SUPPLY_THERE, SUPPLY_COMING, SUPPLY_LACKING };
 
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
 static bool can_follow(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -105,36 +110,49 @@ static bool is_seen_from_outside(const struct core *core, const struct member *m
 
 /* A node that was away may have booted, so results from before its return prove nothing. A monitor
  * that has lost its result with the node may need a whole interval for the next one. */
-static int64_t trusted_from_ms(const struct core *core, int32_t member)
+static int64_t find_trust_after_return(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct node *node = core_node(core, m->node);
-    const struct replication *r = replication_of(core, m->service);
-    if (!m->is_known || (m->verdict == STATE_UNKNOWN && core->at_ms < core->leads_ms + PLACING_MS))
-        return core->leads_ms + PLACING_MS;
-    int64_t back_ms = m->since_ms > node->reach_since_ms ? m->since_ms : node->reach_since_ms;
-    if (r != NULL && r->seen_ms < back_ms &&
-        core->at_ms < back_ms + r->interval_ms + r->position_timeout_ms &&
-        r->promoted_ms < back_ms) /* It may have come back as a standby. */
-        return back_ms + r->interval_ms + r->position_timeout_ms;
-    if (proven_from_ms(core, member) != 0)
-        return proven_from_ms(core, member);
-    if (m->since_ms < core->leads_ms && core->at_ms < core->leads_ms + GREETING_MS &&
-        core->gaps.count > 0 &&
-        age_may_exceed(core->gaps.list[core->gaps.count - 1].length, RETURN_MS))
-        return core->leads_ms + GREETING_MS;
     if (ledger_arrival_ms(core, member) >= node->reach_since_ms)
         return 0;
     if (m->verdict == STATE_UNKNOWN)
         return node->reach_since_ms + JUDGED_MAX_MS;
-    /* A boot would have set booted_ms, but a restart that has lost its node may still be running.
-     */
-    bool is_untouched =
-        node_is_reached(node) && node->boot != 0 &&
-        ledger_instance_of(core, member)->restarted_ms + RETURN_MS < node->reach_since_ms;
-    return m->since_ms >= node->reach_since_ms || (is_untouched && is_seen_from_outside(core, m))
+    /* A boot would have set booted_ms. */
+    bool is_current = m->since_ms >= node->reach_since_ms ||
+                      (node_is_reached(node) && node->boot != 0 && is_seen_from_outside(core, m));
+    return is_current && restart_latest_end_ms(core, member) < node->reach_since_ms
                ? 0
                : node->reach_since_ms + RETURN_MS;
+}
+
+/* It may have come back as a standby, which only its next position shows. */
+static int64_t find_trust_in_role(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct replication *r = replication_of(core, m->service);
+    int64_t back_ms = later(m->since_ms, core_node(core, m->node)->reach_since_ms);
+    return r != NULL && r->seen_ms < back_ms && r->promoted_ms < back_ms
+               ? back_ms + r->interval_ms + r->position_timeout_ms
+               : 0;
+}
+
+static int64_t find_trust_after_election(const struct core *core, const struct member *m)
+{
+    if (!m->is_known || m->verdict == STATE_UNKNOWN)
+        return core->leads_ms + PLACING_MS;
+    return m->since_ms < core->leads_ms && core->gaps.count > 0 &&
+                   age_may_exceed(core->gaps.list[core->gaps.count - 1].length, RETURN_MS)
+               ? core->leads_ms + GREETING_MS
+               : 0;
+}
+
+/* Each doubt has its own end, and the last of them counts. */
+static int64_t trusted_from_ms(const struct core *core, int32_t member)
+{
+    return later(later(proven_from_ms(core, member), find_trust_after_return(core, member)),
+                 later(find_trust_in_role(core, member),
+                       find_trust_after_election(core, core_member(core, member))));
 }
 
 static enum supply judge_member(const struct core *core, int32_t member, struct decision *d)

@@ -13,6 +13,7 @@
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/pause.h"
 
 /* Another cluster manager may start it again each time, and Ephor does not fight that. */
 enum { STOPS_MAX = 3, STOPS_WINDOW_MS = 3600000 };
@@ -283,8 +284,12 @@ bool instances_stop_takes_turn(const struct core *core, int32_t member)
 void instances_prepare_stop(struct core *core, int32_t member)
 {
     struct member *m = core_member(core, member);
+    /* After a pause, it may be the instance that serves. */
+    bool is_open = core->rules >= RULES_PLANNER &&
+                   (core->is_paused || pause_of(core, m->service) != NULL) &&
+                   !ledger_is_moving(service_of(core, member));
     if (core_member_more(core, m)->unconfirmed_stop_ms == 0 && is_surplus(core, member) &&
-        !keeps_returning(core, member)) {
+        !is_open && !keeps_returning(core, member)) {
         core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms;
         if (findings_of(core, member) == INSTANCE_FOUND)
             budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);

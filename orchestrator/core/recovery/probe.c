@@ -203,7 +203,9 @@ static void end_probe(struct core *core, int32_t member, const char *failure,
     if (failure[0] != '\0' && p->failure[0] == '\0' && p->instance == INSTANCE_UNPROBED)
         journal_add(effects, SEVERITY_WARNING, EVENT_OUTCOME, journal_member(core, member, name),
                     "probe: failed: %s", failure);
-    if (failure[0] != '\0' && p->instance == INSTANCE_UNPROBED) /* The new one may work. */
+    /* The new definition may work. What Ephor has started needs the old one for its stop. */
+    if (failure[0] != '\0' && p->instance == INSTANCE_UNPROBED &&
+        core_service(core, core_member(core, member)->service)->active != member)
         ledger_forget_definition(core, member);
     memset(p->failure, 0, sizeof(p->failure));
     text_copy(p->failure, sizeof(p->failure), failure);
@@ -418,18 +420,28 @@ void probe_note_address(struct core *core, int32_t member, bool has_address)
     note_change(core, member);
 }
 
+/* This includes the services that Ephor only observes. */
+static bool has_all_it_requires(const struct core *core, int32_t service)
+{
+    const struct service_more *more = core_service_more(core, core_service(core, service));
+    for (int t = 0; t < DEPENDENCIES_MAX && more->ties[t].kind != DEPENDENCY_NONE; t++) {
+        int32_t other = more->ties[t].other;
+        if (more->ties[t].kind == DEPENDENCY_REQUIRES &&
+            (!dependency_is_up(core, other) ||
+             core->at_ms < core_service(core, other)->state_since_ms + RETURN_MS))
+            return false;
+    }
+    return true;
+}
+
 /* Commands such as "nginx -s stop" fail if nothing runs. One that hangs may have met an instance
  * that hangs, too. The checks of one that runs also fail without what it requires, and for a moment
  * after its return. */
 static bool has_found_nothing(const struct core *core, int32_t member, const struct fact *stop)
 {
     int32_t service = core_member(core, member)->service;
-    for (int32_t i = NONE; core->rules >= RULES_PLANNER &&
-                           (i = dependency_next(core, service, DEPENDENCY_REQUIRES, i)) != NONE;)
-        if (!dependency_is_up(core, i) ||
-            core->at_ms < core_service(core, i)->state_since_ms + RETURN_MS)
-            return false;
-    return probe_of(core, member)->monitor == MONITOR_NONE &&
+    return (core->rules < RULES_PLANNER || has_all_it_requires(core, service)) &&
+           probe_of(core, member)->monitor == MONITOR_NONE &&
            probe_of(core, member)->instance == INSTANCE_POSSIBLE &&
            probe_read_checks(core, member) == SIGNS_FAIL && stop->outcome.result == RESULT_FAILED &&
            !text_starts_with(stop->outcome.text, "exit 124") &&

@@ -19,7 +19,9 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
             vip_patience_ms(core, core_vip(core, i)) > patience_ms)
             patience_ms = vip_patience_ms(core, core_vip(core, i));
     const struct vip *role = role_lease_of(core, s);
-    if (patience_ms == 0 && role != NULL && role->role.arming >= ARMING_DONE &&
+    bool keeps_addresses =
+        patience_ms == 0 || (patience_ms == NEVER_MS && core->rules >= RULES_PLANNER);
+    if (keeps_addresses && role != NULL && role->role.arming >= ARMING_DONE &&
         !partners_keep(core, role))
         patience_ms = vip_patience_ms(core, role);
     if (node_is_off(node))

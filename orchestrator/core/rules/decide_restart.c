@@ -102,9 +102,12 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
 /* ONE-PRIMARY: a server whose demotion was never confirmed may start as a primary again. */
 static bool may_start_as_primary(const struct core *core, int32_t member)
 {
-    const struct replication *r = replication_of(core, core_member(core, member)->service);
-    return core->rules >= RULES_PLANNER && r != NULL && ledger_needs_stop(core, member) &&
-           !core_service(core, r->service)->is_clone;
+    const struct member *m = core_member(core, member);
+    /* A demotion may need a server that runs, and only replicated data is worth waiting for it. */
+    return core->rules >= RULES_PLANNER && ledger_needs_stop(core, member) &&
+           !core_service(core, m->service)->is_clone &&
+           (replication_of(core, m->service) != NULL ||
+            core_member_more(core, m)->failed_stops == 0);
 }
 
 const char *decide_restart_obstacle(const struct core *core, const struct rule_trace *trace,

@@ -311,6 +311,13 @@ static bool is_found(const struct core *core, int32_t member)
            (probe_of(core, member)->instance == INSTANCE_FOUND || already_leads(core, member));
 }
 
+/* Its node has just returned, and its stop is about to be sent. */
+static bool is_left_over(const struct core *core, int32_t member)
+{
+    return core->rules >= RULES_PLANNER && ledger_needs_stop(core, member) &&
+           core_member_more(core, core_member(core, member))->failed_stops == 0;
+}
+
 static bool has_room(const struct core *core, int32_t member, bool may_displace, char *reason);
 
 /* A dependant stops anyway while this service is down, so it gives up the last node for it, or any
@@ -343,9 +350,10 @@ static bool has_room(const struct core *core, int32_t member, bool may_displace,
     uint32_t others = 0;
     for (int32_t i = node->members; i != NONE; i = core_member(core, i)->next_on_node) {
         int32_t other = core_member(core, i)->service;
-        if (other == m->service || !(dependency_is_on(core, other, m->node) ||
-                                     (is_found(core, i) && !is_found(core, member) &&
-                                      dependency_is_apart(core, m->service, other))))
+        bool is_in_the_way = (is_found(core, i) || is_left_over(core, i)) &&
+                             !is_found(core, member) &&
+                             dependency_is_apart(core, m->service, other);
+        if (other == m->service || !(dependency_is_on(core, other, m->node) || is_in_the_way))
             continue;
         if (may_displace && dependency_is_apart(core, m->service, other) &&
             gives_way(core, other, member))
