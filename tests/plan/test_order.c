@@ -165,6 +165,33 @@ TEST(a_failed_start_gives_up_the_node_for_the_whole_group)
     expect_all_on(0);
 }
 
+static void freeze_n1(const char *why)
+{
+    bench_take(
+        &b, (struct fact){
+                .kind = FACT_REACH,
+                .reach = {
+                    .controller = 1, .node = "n1", .reachable = true, .text = "", .frozen = why}});
+}
+
+TEST(no_node_is_fenced_for_a_failed_start_that_has_no_other_place)
+{
+    char done[LINE_SIZE] = "";
+    stack_open((struct stack){.is_group = false, .has_fences = true});
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    while (ledger_awaited(service(WEB)) != COMMAND_START)
+        ck_assert(stack_end_order(done));
+    freeze_n1("for a repair");
+    bench_reach(&b, "n2", false);
+    bench_tell(&b, ORDER_START, service(WEB)->order, "web", "n2", RESULT_UNKNOWN);
+    bench_wait(&b, b.core->fence_after_ms);
+    ck_assert_uint_eq(bench_order(&b, ORDER_FENCE, "n2"), 0);
+    freeze_n1("");
+    bench_say(&b, 1, WEB_N2, STATE_CRITICAL);
+    bench_wait(&b, service_settings(service(WEB))->stop_timeout_ms);
+    ck_assert_ptr_nonnull(strstr(stack_carry_out(), "start web n1"));
+}
+
 TEST(a_group_does_not_return_to_a_node_where_it_has_just_failed)
 {
     stack_open((struct stack){.is_group = true});

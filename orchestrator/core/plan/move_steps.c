@@ -192,6 +192,13 @@ static bool await_users(struct move *m)
 
 /* ---------------------------------------------------------------- the old instance */
 
+static bool has_other_place(const struct move *m, int32_t member)
+{
+    int32_t head = dependency_head(m->core, m->service);
+    int32_t node = core_member(m->core, member)->node;
+    return fit_best(m->core, head, dependency_member_on(m->core, head, node)) != NONE;
+}
+
 /* Returns the step that ends the old instance without the word of its node. */
 static enum action choose_force(const struct move *m)
 {
@@ -201,6 +208,8 @@ static enum action choose_force(const struct move *m)
     if (node_is_reached(core_node(m->core, node)) &&
         (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m) ||
          has_started_after_all(m)))
+        return ACTION_KEEP;
+    if (ledger_has_failed_start(m->s) && !has_other_place(m, m->goal.origin))
         return ACTION_KEEP;
     /* No other member is promoted next to one that is seen to run, even behind closed ports. */
     bool needs_fence = node_is_reached(core_node(m->core, node)) && fence_can(m->core, node);
@@ -490,7 +499,6 @@ static bool leave_fenced_target(struct move *m)
 /* Another node may do better, unless a requirement is to blame or the service works nowhere. */
 static bool confirm(struct move *m)
 {
-    int32_t head = dependency_head(m->core, m->service);
     const struct member *target = core_member(m->core, m->goal.member);
     char text[TEXT_SIZE];
     if (m->goal.progress == GOAL_STARTED)
@@ -508,7 +516,7 @@ static bool confirm(struct move *m)
         target->verdict == STATE_CRITICAL && move_may_try_another(m->core, m->s) &&
         restart_pace_start_end_ms(m->core, m->goal.member) <= m->core->at_ms &&
         decide_is_allowed(m->core, m->service, NULL, &(struct decision){.wake_ms = NEVER_MS}) &&
-        fit_best(m->core, head, dependency_member_on(m->core, head, target->node)) != NONE &&
+        has_other_place(m, m->goal.member) &&
         order_find_missing(m->core, m->service, NONE, m->d).service == NONE;
     return take(m, tries_another ? ACTION_GIVE_UP : ACTION_FINISH,
                 verdict_explain_member(m->core, m->goal.member, text));

@@ -183,7 +183,7 @@ static bool has_lost_role(struct look *l)
     if (!ledger_was_moved_by(l->s, RULE_ROLE_LEASE) && !ledger_was_moved_by(l->s, RULE_PROBE_FIRST))
         l->wish.holds &= ~(unsigned)HOLD_FAILED_STOP;
     /* The end of its lease would stop a member that has booted as a master. */
-    if (role_lease_of(l->core, l->s) != NULL)
+    if (role_lease_of(l->core, l->s) != NULL && !ledger_has_failed_stop(l->s))
         l->wish.rule = RULE_ROLE_LEASE;
     return look_want(l, l->s->active,
                      ledger_has_failed_stop(l->s) ? _("it may have been demoted")
@@ -193,8 +193,8 @@ static bool has_lost_role(struct look *l)
 /* Clients do not wait for the next try of a demotion that may have worked. */
 static bool may_be_demoted(struct look *l)
 {
-    return ledger_has_failed_stop(l->s) && role_lease_of(l->core, l->s) == NULL &&
-           l->core->at_ms < order_retry_ms(l->core, l->s) && has_lost_role(l);
+    return ledger_has_failed_stop(l->s) && l->core->at_ms < order_retry_ms(l->core, l->s) &&
+           has_lost_role(l);
 }
 
 /* A stop that Ephor has sent for another reason has reported a failure, but has worked. */
