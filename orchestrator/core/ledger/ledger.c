@@ -115,12 +115,16 @@ void ledger_close(struct member *m)
 
 /* ---------------------------------------------------------------- instances */
 
-/* What an open move begins and ends is for that to stop. */
+/* What an open move begins and ends is for that to stop, except for an instance with an earlier
+ * definition, next to which it would start a second one. */
 bool ledger_needs_stop(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
-    bool is_of_move = ledger_is_moving(s) && (member == s->from || member == s->target);
+    bool is_in_the_way = ledger_progress(s) == GOAL_BETWEEN && ledger_is_outdated(core, member) &&
+                         s->run == RUN_ACTIVE;
+    bool is_of_move =
+        ledger_is_moving(s) && (member == s->from || (member == s->target && !is_in_the_way));
     return core_member_more(core, m)->unconfirmed_stop_ms != 0 && service_has_stop(s) &&
            !s->is_spread && !s->is_observed && member != s->active && !is_of_move;
 }

@@ -281,6 +281,15 @@ bool instances_stop_takes_turn(const struct core *core, int32_t member)
     return may_be_active(core, member) && !ledger_is_moving(s) && s->active != NONE;
 }
 
+/* One that is seen to run is taken over, and renewed afterwards. */
+static bool may_hide_old_instance(const struct core *core, int32_t member)
+{
+    const struct service *s = service_of(core, member);
+    return ledger_is_moving(s) && s->target == member && s->from != member &&
+           s->run == RUN_ACTIVE && ledger_is_outdated(core, member) &&
+           !findings_show_active(core, member);
+}
+
 void instances_prepare_stop(struct core *core, int32_t member)
 {
     struct member *m = core_member(core, member);
@@ -288,8 +297,9 @@ void instances_prepare_stop(struct core *core, int32_t member)
     bool is_open = core->rules >= RULES_PLANNER &&
                    (core->is_paused || pause_of(core, m->service) != NULL) &&
                    !ledger_is_moving(service_of(core, member));
-    if (core_member_more(core, m)->unconfirmed_stop_ms == 0 && is_surplus(core, member) &&
-        !is_open && !keeps_returning(core, member)) {
+    if (core_member_more(core, m)->unconfirmed_stop_ms == 0 &&
+        (is_surplus(core, member) || may_hide_old_instance(core, member)) && !is_open &&
+        !keeps_returning(core, member)) {
         core_change_member(core, m)->unconfirmed_stop_ms = core->at_ms;
         if (findings_of(core, member) == INSTANCE_FOUND)
             budget_spend(&core_change_member(core, m)->probe.stops, core->at_ms);
