@@ -18,7 +18,7 @@ void move_compare_prepare(struct core *core, int32_t service, const struct fact 
     r->primary = replication_primary(core, r) + 1;
     r->is_planned = promotion_is_planned(core, s);
     r->is_pinned = request != NULL ? request->request.node[0] != '\0'
-                                   : r->is_planned && cause_has((enum rule)s->rule, MOVE_IS_PINNED);
+                                   : r->is_planned && promotion_is_pinned(core, (enum rule)s->rule);
     r->is_pinned |= r->is_planned && core->rules < RULES_DATA;
     r->is_chosen = false;
     r->ended_ms = 0;
@@ -214,6 +214,8 @@ static void choose_member(const struct core *core, const struct replication *r,
                   ledger_was_moved_by(s, RULE_ROLE_LEASE));
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
+                                    .may_return = core->rules >= RULES_PLANNER &&
+                                                  ledger_was_moved_by(s, RULE_TOGETHER),
                                     .is_planned = r->is_planned,
                                     .accepts_loss = r->accepts_loss};
     if (r->is_pinned || r->is_planned || stays) {

@@ -362,7 +362,10 @@ static bool is_candidate(const struct judge *j, int32_t member)
     if (j->terms->keeps_site && site_is_other(j->core, member))
         return false;
     return core_is_fit(j->core, member, NULL) ||
-           (member == j->primary && fit_is_again(j->core, member));
+           (member == j->primary && fit_is_again(j->core, member)) ||
+           (member == j->terms->pinned && j->terms->may_return &&
+            core_member(j->core, member)->verdict <= STATE_WARNING &&
+            fit_can_return(j->core, member));
 }
 
 /* The advice comes last, and is not what a long list cuts off. */
@@ -438,6 +441,12 @@ bool promotion_is_planned(const struct core *core, const struct service *s)
            !replication_is_read_only(core, m->service);
 }
 
+bool promotion_is_pinned(const struct core *core, enum rule cause)
+{
+    return cause_has(cause, MOVE_IS_PINNED) ||
+           (core->rules >= RULES_PLANNER && cause == RULE_TOGETHER);
+}
+
 bool promotion_can_stay(const struct core *core, int32_t service)
 {
     const struct service *s = core_service(core, service);
@@ -487,8 +496,10 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
     char wait[32];
     if (r == NULL || *target == s->active)
         return true;
-    struct promotion_terms terms = {.pinned = cause_has(cause, MOVE_IS_PINNED) ? *target : NONE,
+    struct promotion_terms terms = {.pinned = promotion_is_pinned(core, cause) ? *target : NONE,
                                     .except = s->active,
+                                    .may_return =
+                                        core->rules >= RULES_PLANNER && cause == RULE_TOGETHER,
                                     .is_planned = promotion_is_planned(core, s)};
     /* An outage of its group is worth an earlier try, which hold_down paces. */
     bool is_outage =

@@ -9,6 +9,7 @@
 struct promotion_terms {
     int32_t pinned;    /* the only member that will do; NONE: any fit one */
     int32_t except;    /* a member that will not; NONE */
+    bool may_return;   /* The pinned one joins its group, also on a drained node. */
     bool is_planned;   /* nothing may be lost */
     bool keeps_site;   /* members of other sites will not do */
     bool accepts_loss; /* beyond max_lag, or of unknown size; never of acknowledged writes */
@@ -40,5 +41,8 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
 /* The same for an operator's request. Returns the target, or NONE with the refusal in `reply`. */
 int32_t promotion_for_request(const struct core *core, int32_t service, int32_t target,
                               const struct fact *request, char reply[LINE_SIZE]);
+
+/* Is only the chosen target of any use to a move for this rule? */
+bool promotion_is_pinned(const struct core *core, enum rule cause);
 
 #endif
