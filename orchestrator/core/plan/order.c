@@ -277,7 +277,7 @@ int32_t order_find_user_of(const struct core *core, int32_t member)
     int32_t service = core_member(core, member)->service;
     const struct service *s = core_service(core, service);
     bool is_last = s->active == NONE && !s->is_spread &&
-                   (s->is_stopped ||
+                   (s->is_stopped || (is_gone(s) && ledger_is_halting(core, member)) ||
                     core_member_more(core, core_member(core, member))->unconfirmed_stop_ms != 0);
     int32_t i =
         is_last || order_is_needed(core, member) ? order_find_active_user(core, service) : NONE;

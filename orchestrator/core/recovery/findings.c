@@ -48,7 +48,17 @@ bool findings_are_pending(const struct core *core, int32_t member)
            (r != NULL ? !r->is_reported : findings_await_probe(core, member));
 }
 
+/* Its checks fail, but something has answered them since a boot, and its stop hangs. */
+static bool is_seen_to_hang(const struct core *core, int32_t member)
+{
+    return findings_of(core, member) == INSTANCE_POSSIBLE &&
+           probe_of(core, member)->suspicion == SUSPICION_RAISED &&
+           core_service(core, core_member(core, member)->service)->run == RUN_ACTIVE &&
+           core_member_more(core, core_member(core, member))->failed_stops > 0;
+}
+
 bool findings_show_active(const struct core *core, int32_t member)
 {
-    return findings_of(core, member) == INSTANCE_FOUND || findings_show_stray_primary(core, member);
+    return findings_of(core, member) == INSTANCE_FOUND || is_seen_to_hang(core, member) ||
+           findings_show_stray_primary(core, member);
 }

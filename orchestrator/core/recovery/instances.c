@@ -230,7 +230,8 @@ static bool keeps_returning(const struct core *core, int32_t member)
            budget_used(stops, stops->at_ms[0], STOPS_WINDOW_MS) >= STOPS_MAX;
 }
 
-/* A follower without a place has to make way where its head does. */
+/* A follower without a place has to make way where its head does. A stop that has failed keeps the
+ * service from getting any place, so it is repeated without one. */
 static bool is_surplus(const struct core *core, int32_t member)
 {
     if (!may_be_active(core, member))
@@ -241,8 +242,10 @@ static bool is_surplus(const struct core *core, int32_t member)
             target = ledger_is_moving(s) ? s->target : NONE;
     if (s->is_observed || !service_has_stop(s) || member == s->active || member == target)
         return false;
+    bool is_in_the_way = core->rules >= RULES_PLANNER && !findings_show_active(core, member) &&
+                         core_member_more(core, m)->failed_stops > 0;
     if (s->active == NONE && target == NONE)
-        return s->is_stopped ||
+        return s->is_stopped || is_in_the_way ||
                (head != m->service && is_surplus(core, dependency_member_on(core, head, m->node)));
     return !instances_is_heir(core, member);
 }

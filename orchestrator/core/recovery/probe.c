@@ -420,6 +420,12 @@ void probe_note_address(struct core *core, int32_t member, bool has_address)
     note_change(core, member);
 }
 
+static bool has_hung(const struct fact *stop)
+{
+    return text_starts_with(stop->outcome.text, "exit 124") ||
+           text_starts_with(stop->outcome.text, "exit 137");
+}
+
 /* This includes the services that Ephor only observes. */
 static bool has_all_it_requires(const struct core *core, int32_t service)
 {
@@ -444,14 +450,14 @@ static bool has_found_nothing(const struct core *core, int32_t member, const str
            probe_of(core, member)->monitor == MONITOR_NONE &&
            probe_of(core, member)->instance == INSTANCE_POSSIBLE &&
            probe_read_checks(core, member) == SIGNS_FAIL && stop->outcome.result == RESULT_FAILED &&
-           !text_starts_with(stop->outcome.text, "exit 124") &&
-           !text_starts_with(stop->outcome.text, "exit 137");
+           !has_hung(stop);
 }
 
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
 {
     const struct member_probe *p = probe_of(core, member);
-    note_command(core, member);
+    if (f->kind != FACT_OUTCOME || !has_hung(f))
+        note_command(core, member);
     if (!probe_applies(core, core_member(core, member)->service) || p->instance == INSTANCE_ABSENT)
         return;
     if (f->kind != FACT_OUTCOME || f->outcome.result == RESULT_DONE) {
