@@ -203,6 +203,19 @@ static enum supply judge_spread(const struct core *core, const struct service *s
     return proven >= dependency_count_needed(core, s) ? SUPPLY_THERE : SUPPLY_COMING;
 }
 
+/* Its group leaves a drained node as soon as another instance of its head has started. */
+static bool is_about_to_leave(const struct core *core, int32_t service)
+{
+    const struct service *head = core_service(core, dependency_head(core, service));
+    if (head == core_service(core, service) || !head->is_clone || head->active == NONE ||
+        !core_node_of(core, head->active)->in_maintenance)
+        return false;
+    for (int32_t i = head->member_first; i < head->member_first + head->member_count; i++)
+        if (i != head->active && order_awaits_launch(core, i))
+            return true;
+    return false;
+}
+
 static enum supply judge_supply(const struct core *core, int32_t service, struct decision *d)
 {
     const struct service *s = core_service(core, service);
@@ -210,7 +223,7 @@ static enum supply judge_supply(const struct core *core, int32_t service, struct
         return SUPPLY_LACKING;
     if (s->is_spread)
         return judge_spread(core, s, d);
-    if (ledger_is_moving(s) ||
+    if (ledger_is_moving(s) || is_about_to_leave(core, service) ||
         (dependency_head(core, service) != service && can_follow(core, service)))
         return SUPPLY_COMING;
     return s->active == NONE ? SUPPLY_LACKING : judge_member(core, s->active, d);
