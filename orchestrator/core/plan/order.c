@@ -188,14 +188,16 @@ bool order_is_urgent(const struct core *core, int32_t service, int32_t target, e
 {
     const struct service *s = core_service(core, service);
     struct ledger_goal head = ledger_goal(core_service(core, dependency_head(core, service)));
+    /* A failover beneath it waits for its stop, whatever reason that has. */
+    if (order_find_going(core, service).is_urgent)
+        return true;
     if (rule != RULE_ORDERED && rule != RULE_TOGETHER)
         return is_urgent_cause(rule, ledger_is_moving(s) ? s->from : s->active, target) &&
                (rule != RULE_PLACE || target != NONE);
     bool is_left_behind = dependency_head(core, service) != service &&
                           order_place_of_group(core, service) != s->active;
-    return (is_left_behind && head.member != NONE &&
-            is_urgent_cause(head.rule, head.origin, head.member)) ||
-           order_find_going(core, service).is_urgent;
+    return is_left_behind && head.member != NONE &&
+           is_urgent_cause(head.rule, head.origin, head.member);
 }
 
 /* ---------------------------------------------------------------- dependants */
