@@ -155,6 +155,53 @@ TEST(with_one_it_costs_the_node)
     expect_all_on(1);
 }
 
+TEST(a_failover_enforces_the_stop_of_a_dependant_that_has_its_own_reason, .rows = 2)
+{
+    stack_open((struct stack){.is_group = false, .has_fences = true});
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    stack_carry_out();
+    failing = "stop web n2, ";
+    bench_ask(&b, _i ? VERB_STOP : VERB_MAINTENANCE_ON, _i ? "web" : "", _i ? "" : "n2");
+    expect("stop web n2, ");
+    service(FILES)->can_restart = false;
+    ledger_forget_place(service(FILES));
+    bench_say(&b, 1, FILES_N1, STATE_CRITICAL);
+    char done[LINE_SIZE] = "";
+    for (int i = 0; i < 20 && strstr(done, "fence") == NULL; i++)
+        if (!stack_end_order(done))
+            bench_wait(&b, b.core->fence_after_ms);
+    ck_assert_ptr_nonnull(strstr(done, "fence node n2"));
+}
+
+TEST(nothing_moves_when_the_nodes_return_one_after_the_other, .rows = 2)
+{
+    stack_open((struct stack){.is_group = true, .has_fences = true});
+    bench_reach(&b, "n2", false);
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, 15000);
+    bench_reach(&b, "n2", true);
+    stack_carry_out();
+    bench_wait(&b, _i ? 3000 : 1000);
+    stack_carry_out();
+    ck_assert_int_eq(service(FILES)->active, _i ? FILES_N2 : FILES_N1);
+}
+
+TEST(a_late_timeout_restarts_no_member_of_a_node_that_has_returned)
+{
+    stack_open((struct stack){.is_group = false});
+    struct opinion_change timeout = {
+        .check = WEB_N2, .state = STATE_CRITICAL, .text = "timeout", .cause = CAUSE_SILENT};
+    service(WEB)->run = RUN_EVERYWHERE;
+    bench_reach(&b, "n2", false);
+    bench_reach(&b, "n2", true);
+    bench_wait(&b, 1000);
+    bench_take(&b, (struct fact){.kind = FACT_OPINIONS,
+                                 .opinions = {1, b.core->policy_index, &timeout, 1}});
+    expect("");
+    bench_wait(&b, RETURN_MS);
+    expect("restart web n2, ");
+}
+
 TEST(a_failed_start_gives_up_the_node_for_the_whole_group)
 {
     stack_open((struct stack){.is_group = true});

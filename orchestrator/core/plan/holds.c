@@ -166,6 +166,24 @@ static bool lacks_answer(struct wish *w)
     return !target_node_has_answered(w->core, w->target, old_node(w), w->trace, w->d);
 }
 
+/* When a network returns, its nodes answer one after the other. Only addresses move without harm.
+ */
+static bool awaits_return(struct wish *w)
+{
+    enum { TOGETHER_MS = 3000 };
+    const struct node *old = core_node(w->core, old_node(w)),
+                      *node = core_node_of(w->core, w->target);
+    int64_t due_ms = node->reach_since_ms + TOGETHER_MS;
+    if (node_standing(old) != STANDING_LOST || node->reach_since_ms <= old->reach_since_ms ||
+        w->core->at_ms >= due_ms ||
+        (!activity_moves_by_command(service_of(w)) && !service_of(w)->is_tied))
+        return false;
+    rule_wake(w->d, due_ms);
+    rule_decide(w->d, w->trace, RULE_OUT_OF_REACH,
+                "%s has just returned, and %s may follow in a moment", node->name, old->name);
+    return true;
+}
+
 static bool has_no_moves(struct wish *w)
 {
     return move_limits_has_none_left(w->core, service_of(w), w->trace, w->d);
@@ -316,6 +334,7 @@ static const struct {
     {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave, may_still_answer},
     {HOLD_USERS, 0, has_stuck_user, NULL},
     {HOLD_ANSWER, WITH_CHANGE, lacks_answer, lacks_answer},
+    {HOLD_ANSWER, WITH_CHANGE, awaits_return, NULL},
     {HOLD_MOVES, 0, has_no_moves, has_no_address_moves},
     {HOLD_HOLD_DOWN, 0, is_held_down, has_just_moved},
     {HOLD_COMMANDS, WITH_TARGET, awaits_commands, NULL},

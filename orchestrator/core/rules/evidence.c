@@ -40,7 +40,7 @@ void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off)
     int32_t i = core_node(core, node)->members;
     for (; i != NONE; i = core_member(core, i)->next_on_node)
         if (core_member(core, i)->verdict == STATE_CRITICAL ||
-            (was_cut_off && core_is_active(core, i)))
+            (was_cut_off && (core->rules >= RULES_PLANNER || core_is_active(core, i))))
             expire(core, core_member(core, i), was_cut_off);
 }
 
