@@ -49,6 +49,7 @@ static const struct {
     {MOVE_ENDS_RETURN, {RULE_OPERATOR, RULE_SITE_RETURN}},
     {MOVE_IS_ROUTINE, {RULE_OPERATOR, RULE_FAILBACK, RULE_DRAIN}},
     {MOVE_MAY_REPEAT, {RULE_MOVE}},
+    {MOVE_JOINS_GROUP, {RULE_TOGETHER}},
 };
 
 TEST(only_the_listed_rules_have_a_trait, .rows = COUNT_OF(traits))

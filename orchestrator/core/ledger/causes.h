@@ -25,6 +25,7 @@ enum move_trait {
     MOVE_ENDS_RETURN = 1 << 9,  /* The service no longer has to return to a drained site. */
     MOVE_IS_ROUTINE = 1 << 10,  /* No problem of the old node can have caused it. */
     MOVE_MAY_REPEAT = 1 << 11,  /* If no other member may take over, the same one is promoted. */
+    MOVE_JOINS_GROUP = 1 << 12, /* Its group needs that very node, even if it is drained. */
 };
 
 enum move_urgency cause_urgency(enum rule rule);

@@ -237,7 +237,8 @@ bool restart_outcome(struct core *core, int32_t service, const struct fact *f,
             report_outcome(core, i, f, effects);
             end_halt(core, i, f->outcome.result == RESULT_DONE, effects);
         } else if (m->step == STEP_STOPPING) {
-            unconfirmed_stop_outcome(core, i, f, effects);
+            if (unconfirmed_stop_outcome(core, i, f, effects))
+                probe_note_stop(core, i, f);
         } else if (m->step == STEP_DETACHING) {
             detach_outcome(core, i, f, effects);
         } else if (m->step == STEP_REJOINING) {

@@ -168,7 +168,7 @@ static void stop_succeeded(struct core *core, int32_t member, const struct fact 
                 result_name(f->outcome.result));
 }
 
-void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
+bool unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
                               struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -176,7 +176,7 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
     if (ledger_is_outdated(core, member) && probe_of(core, member)->suspicion != SUSPICION_NONE) {
         end_stop(m);
         ledger_forget_definition(core, member);
-        return;
+        return false;
     }
     if (f->outcome.result == RESULT_DONE)
         stop_succeeded(core, member, f, effects);
@@ -184,7 +184,7 @@ void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fa
         stop_failed(core, m,
                     f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result),
                     effects);
-    probe_note_stop(core, member, f);
+    return true;
 }
 
 bool unconfirmed_stop_comes_first(const struct core *core, const struct service *s)

@@ -25,8 +25,9 @@ void unconfirmed_stop_begin(struct core *core, int32_t member, struct effects *e
 /* Of a member that is being stopped: end that when its time is over or its node is gone. */
 bool unconfirmed_stop_advance(struct core *core, int32_t member, struct effects *effects);
 
-/* The member with this order that is being stopped hears how that ended. */
-void unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
+/* The member with this order that is being stopped hears how that ended. Returns false if that
+ * says nothing yet, because a stop with the other definition follows. */
+bool unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
                               struct effects *effects);
 
 /* Is one of its members being stopped, or about to be? */

@@ -193,13 +193,11 @@ static enum action halt(const struct core *core, int32_t member, struct decision
     return ACTION_END_RESTART;
 }
 
-static bool goes_to(const struct core *core, int32_t service, int32_t member)
+/* A service that has lacked a fit member gets its goal right after the steps of its instances. */
+static bool goes_to(const struct core *core, const struct service *s, int32_t member)
 {
-    const struct service *s = core_service(core, service);
-    struct decision d = {.target = NONE, .wake_ms = NEVER_MS};
-    return ledger_is_moving(s)
-               ? ledger_goal(s).member == member
-               : plan_goal(core, service, NULL, &d) == ACTION_SET_GOAL && d.target == member;
+    return ledger_is_moving(s) ? ledger_goal(s).member == member
+                               : s->rule == RULE_NO_CANDIDATE && core_is_fit(core, member, NULL);
 }
 
 /* Clients would otherwise return to an address that is about to move, and lose it once more. */
@@ -216,7 +214,7 @@ static bool lets_heir_start(const struct core *core, int32_t member, struct deci
         const struct member *other = core_member(core, i);
         if (i == member || (place == NONE ? !core_node(core, m->node)->in_maintenance : i != place))
             continue;
-        if (ledger_is_busy(other) || order_awaits_launch(core, i) || goes_to(core, m->service, i)) {
+        if (ledger_is_busy(other) || order_awaits_launch(core, i) || goes_to(core, s, i)) {
             rule_decide(d, NULL, RULE_BUSY, "waiting for its start on %s",
                         core_node(core, other->node)->name);
             return true;

@@ -215,7 +215,7 @@ static void choose_member(const struct core *core, const struct replication *r,
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
                                     .may_return = core->rules >= RULES_PLANNER &&
-                                                  ledger_was_moved_by(s, RULE_TOGETHER),
+                                                  cause_has(ledger_goal(s).rule, MOVE_JOINS_GROUP),
                                     .is_planned = r->is_planned,
                                     .accepts_loss = r->accepts_loss};
     if (r->is_pinned || r->is_planned || stays) {

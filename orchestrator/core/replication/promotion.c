@@ -444,7 +444,7 @@ bool promotion_is_planned(const struct core *core, const struct service *s)
 bool promotion_is_pinned(const struct core *core, enum rule cause)
 {
     return cause_has(cause, MOVE_IS_PINNED) ||
-           (core->rules >= RULES_PLANNER && cause == RULE_TOGETHER);
+           (core->rules >= RULES_PLANNER && cause_has(cause, MOVE_JOINS_GROUP));
 }
 
 bool promotion_can_stay(const struct core *core, int32_t service)
@@ -498,8 +498,8 @@ bool promotion_allows(const struct core *core, int32_t service, enum rule cause,
         return true;
     struct promotion_terms terms = {.pinned = promotion_is_pinned(core, cause) ? *target : NONE,
                                     .except = s->active,
-                                    .may_return =
-                                        core->rules >= RULES_PLANNER && cause == RULE_TOGETHER,
+                                    .may_return = core->rules >= RULES_PLANNER &&
+                                                  cause_has(cause, MOVE_JOINS_GROUP),
                                     .is_planned = promotion_is_planned(core, s)};
     /* An outage of its group is worth an earlier try, which hold_down paces. */
     bool is_outage =
