@@ -377,7 +377,8 @@ static bool is_stuck(const struct core *core, int32_t service, int32_t base,
         return explain_unreachable(s, node, trace, d);
     }
     bool has_just_failed = ledger_has_failed_stop(s) && ledger_move_command(s).id > terms.index;
-    bool has_failed = terms.backs_off && core_member_more(core, m)->failed_stops > 0 &&
+    bool has_failed = terms.backs_off &&
+                      (core_member_more(core, m)->failed_stops > 0 || ledger_has_failed_stop(s)) &&
                       core_service_more(core, s)->moved_ms >= terms.outage_ms &&
                       !(terms.may_fence_any && fence_can(core, m->node));
     if ((!has_just_failed && !has_failed) || core->at_ms >= order_retry_ms(core, s))
