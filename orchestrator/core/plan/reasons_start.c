@@ -106,17 +106,6 @@ bool reasons_await_rival(const struct core *core, int32_t head, struct rule_trac
     return false;
 }
 
-/* Returns a fit member whose failed stop forbids a start on any other one, or NONE. */
-static int32_t find_unstoppable(const struct look *l)
-{
-    for (int32_t i = l->s->member_first; i < l->s->member_first + l->s->member_count; i++)
-        if (core_member_more(l->core, core_member(l->core, i))->failed_stops > 0 &&
-            l->s->fencing != FENCING_NONE && instances_is_rival(l->core, i) &&
-            core_is_fit(l->core, i, NULL))
-            return i;
-    return NONE;
-}
-
 bool reason_has_no_place(struct look *l)
 {
     int64_t end_ms = fit_waiting_end_ms(l->core, l->s);
@@ -141,8 +130,6 @@ bool reason_has_no_place(struct look *l)
     if (reasons_await_rival(l->core, l->service, l->trace, l->d))
         return true;
     rule_pass(l->trace, RULE_WAITING, "all members have been checked");
-    if (find_unstoppable(l) != NONE)
-        return look_want(l, find_unstoppable(l), _("it may be active there already"));
     int32_t last = ledger_was_moved_by(l->s, RULE_STOPPED) ? ledger_goal(l->s).origin : NONE;
     if (last != NONE && core_is_fit(l->core, last, NULL) && fit_is_ready(l->core, last))
         return look_want(l, last, _("it was stopped there"));
