@@ -487,10 +487,12 @@ void move_take_step(struct core *core, const struct plan_step *step, struct effe
 
 /* ---------------------------------------------------------------- facts */
 
-static void note_failed_stop(struct core *core, struct service *s)
+/* A stop that was sent and has had no outcome stays ordered until its timeout. */
+static void note_failed_stop(struct core *core, struct service *s, bool has_outcome)
 {
     int64_t left_ms = move_stop_end_ms(core, s) - core->at_ms;
-    s->order = 0;
+    if (has_outcome || left_ms <= 0)
+        s->order = 0;
     move_set_phase(core, s, PHASE_STOPPING, left_ms > 0 ? left_ms : 0);
 }
 
@@ -503,7 +505,7 @@ bool move_review(struct core *core, int32_t service, struct effects *effects)
         !node_is_off(core_node_of(core, s->from))) {
         if (isolation_review(core, service, effects) != ISOLATION_FAILED)
             return false;
-        note_failed_stop(core, s);
+        note_failed_stop(core, s, false);
         return true;
     }
     if (s->phase != PHASE_COMPARING || !move_compare_end(core, service, effects))
@@ -556,7 +558,7 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
     } else if (s->phase == PHASE_STOPPING) {
         if (f->outcome.result == RESULT_UNKNOWN || f->outcome.result == RESULT_FAILED)
             probe_doubt_active(core, s->from);
-        note_failed_stop(core, s);
+        note_failed_stop(core, s, true);
     } else if (is_done) {
         move_await_vips(core, s);
     } else if (f->outcome.result == RESULT_FAILED && r != NULL) {
