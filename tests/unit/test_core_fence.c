@@ -322,25 +322,19 @@ TEST(test_rule_23_a_late_report_of_an_earlier_boot_is_no_restart, .rows = 2)
     ck_assert_int_eq(n1()->fence, FENCE_RUNNING);
 }
 
-/* Its agent may say so later than the node, and a new leader would switch it off once more. A boot
- * in the first moment is not the work of that agent. */
-TEST(test_rule_23_a_node_that_restarted_was_off, .rows = 4)
+/* Its agent may say so later than the node, and a new leader would switch it off once more. */
+TEST(test_rule_23_a_node_that_restarted_was_off, .rows = 3)
 {
     static const struct {
         uint32_t controller;
         uint64_t boot;
-        int64_t after_ms;
-    } reports[] = {{1, 2, 3000},
-                   {1, 1, 3000},
-                   {1, 2, 0},
-                   {CONTROLLERS_MAX + 1, 2, 3000}}; /* the last one is malformed */
+    } reports[] = {{1, 2}, {1, 1}, {CONTROLLERS_MAX + 1, 2}}; /* the last one is malformed */
     open_settled();
     reach_n1(1, 1);
     lose_n1();
     bench_wait(&b, 5000);
     uint64_t fence = bench_order(&b, ORDER_FENCE, "n1");
     ck_assert_uint_ne(fence, 0);
-    bench_wait(&b, reports[_i].after_ms);
     reach_n1(reports[_i].controller, reports[_i].boot);
     ck_assert_int_eq(bench_order(&b, ORDER_FENCE, "n1") == 0, _i == 0);
     if (_i > 0)

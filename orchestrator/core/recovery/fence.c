@@ -13,8 +13,6 @@
 
 #include <string.h>
 
-enum { QUICKEST_BOOT_MS = 3000 };
-
 static void fence_set(struct node *node, enum fence fence, int64_t at_ms)
 {
     node->fence = (uint8_t)fence;
@@ -241,10 +239,7 @@ void fence_note_boot(struct core *core, int32_t i, const struct fact *f, struct 
     /* A controller that has lost the node, or whose report is late, may name an earlier boot. */
     bool is_old = core->rules >= RULES_ALONE && (!f->reach.reachable || boot == node->former_boot);
     bool is_new = node->boot != 0 && node->boot != boot && !is_old;
-    /* No machine boots so fast, so the power-off is still to come. */
-    int64_t begun_ms = node->fence_ms - node->fence_timeout_ms - ORDER_SLACK_MS;
-    bool is_earlier = core->rules >= RULES_PLANNER && core->at_ms < begun_ms + QUICKEST_BOOT_MS;
-    if (node_is_being_fenced(node) && is_new && !is_earlier)
+    if (node_is_being_fenced(node) && is_new)
         end_well(core, i, "it has restarted", effects);
     parting_note_boot(core, i, boot, effects);
     if (is_new && core->rules >= RULES_ALONE)
