@@ -5,6 +5,7 @@ import contextlib
 import os
 import random
 import subprocess
+import tempfile
 import time
 
 from lab import TOP, claim, need, no_lapse, stays, wait_for
@@ -327,7 +328,8 @@ DISK = (RESTART, 'run = "active"; start = [ "/run/node/with-disk", "start" ]; '
 @scenario(settings=HASTY, edits=(DISK,), settle=False, seconds=30)
 def a_disk_that_one_node_may_write_moves_with_its_service(lab):
     """A stand-in for DRBD: a second primary is refused."""
-    disk = "/tmp/primary"  # which all nodes of a scenario share
+    folder = tempfile.TemporaryDirectory(dir="/tmp")  # All nodes see it, and no other run does.
+    disk = f"{folder.name}/primary"
     write_script(lab, "with-disk", f"""here=/run/node/primary
 if [ $1 = start ] && [ ! -e $here ]; then
     mkdir {disk} || {{ echo "the other node is primary" >&2; exit 1; }}
