@@ -25,8 +25,8 @@ void unconfirmed_stop_begin(struct core *core, int32_t member, struct effects *e
 /* Of a member that is being stopped: end that when its time is over or its node is gone. */
 bool unconfirmed_stop_advance(struct core *core, int32_t member, struct effects *effects);
 
-/* The member with this order that is being stopped hears how that ended. Returns false if that
- * says nothing yet, because a stop with the other definition follows. */
+/* Records the outcome of the open stop of this member. Returns false if that proves nothing,
+ * because a stop with the other definition follows. */
 bool unconfirmed_stop_outcome(struct core *core, int32_t member, const struct fact *f,
                               struct effects *effects);
 
