@@ -6,6 +6,7 @@
 #include "orchestrator/core/verdicts/vantage.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/machine/discovery/discovery.h"
+#include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/members/cluster.h"
@@ -13,7 +14,8 @@
 
 #include <stdlib.h>
 
-enum { STANDBY_MS = 5000 }; /* a controller whose disk stalls for a moment is not dead */
+enum { STANDBY_MS = 5000 };  /* a controller whose disk stalls for a moment is not dead */
+enum { SESSION_MS = 30000 }; /* An SSH session without a network has ended by then. */
 
 static bool has_checkers(const struct quorum *q)
 {
@@ -90,8 +92,25 @@ static bool is_answered(const struct quorum *q, int32_t i)
            core_runs_check(core, i, q->seat, &assignment);
 }
 
-/* A single node may be this machine, unless that is known to be another one. Checks get twice their
- * time, because they wait for each other when all of them time out. */
+static bool has_booted_apart(const struct quorum *q, int32_t node)
+{
+    uint64_t boot = core_node(q->machine.core, node)->boot;
+    return boot != 0 && boot != fact_digest(q->roll.boot);
+}
+
+static bool keeps_session(const struct quorum *q, int32_t own)
+{
+    const struct core *core = q->machine.core;
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (i != own && has_booted_apart(q, i) && !core_node(core, i)->is_monitored &&
+            core_node(core, i)->reach_by[q->seat - 1] == REACH_UP)
+            return true;
+    return false;
+}
+
+/* A single node may be this machine, unless that is known to be another one, or their boot ids
+ * differ. Checks get twice their time, because they wait for each other when all of them time out.
+ */
 static bool has_witnesses(void *data, int64_t silent_ms)
 {
     struct quorum *q = data;
@@ -110,11 +129,11 @@ static bool has_witnesses(void *data, int64_t silent_ms)
         int32_t node = survey_node(core, core_check(core, i));
         if (node == own)
             continue;
-        if (own != NONE || (first != NONE && node != first))
+        if (own != NONE || has_booted_apart(q, node) || (first != NONE && node != first))
             return true;
         first = node;
     }
-    return false;
+    return silent_ms > SESSION_MS && keeps_session(q, own);
 }
 
 /* Level-triggered, too. */
