@@ -32,6 +32,7 @@ CORE_SOURCES = \
 	orchestrator/core/addresses/vips.c orchestrator/core/addresses/vips.h \
 	orchestrator/core/ledger/activity.c orchestrator/core/ledger/activity.h \
 	orchestrator/core/ledger/address_record.c orchestrator/core/ledger/address_record.h \
+	orchestrator/core/ledger/refuge.c orchestrator/core/ledger/refuge.h \
 	orchestrator/core/ledger/review.c orchestrator/core/ledger/review.h \
 	orchestrator/core/ledger/stop_request.c orchestrator/core/ledger/stop_request.h \
 	orchestrator/core/ledger/causes.c orchestrator/core/ledger/causes.h \

@@ -343,6 +343,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     bool owes_halt;         /* What it requires was stopped, but it could not be. */
     bool was_launched;      /* Ephor has ordered its start since the boot. */
     bool is_declared;       /* A person has said that it is stopped. */
+    bool is_refuge;         /* A drain has left it, and its group has not come up anywhere since. */
 };
 
 struct member_more { /* More state, for members that have failed or were restarted. */

@@ -314,7 +314,9 @@ enum dependency_kind {
     X(55, STOPPED, "stopped", \
       "a service that an operator has stopped stays so, with all that needs it, until a start") \
     X(56, REDEFINED, "redefined", \
-      "an instance whose definition has changed is stopped with the old one and started again")
+      "an instance whose definition has changed is stopped with the old one and started again") \
+    X(57, DRAIN_UNDONE, "drain-undone", \
+      "a drained service that can be started nowhere else returns to its node")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

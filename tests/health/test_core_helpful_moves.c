@@ -23,12 +23,24 @@ static void begin_with_page(void)
 
 static void leave_black_hole(void)
 {
-    fails(PAGE, CAUSE_HUNG);
+    fails(PAGE, CAUSE_BROKEN);
     bench_wait(&b, RETURN_MS - 1);
     ck_assert(!leaves("n1"));
     bench_wait(&b, 1);
     ck_assert(bench_told(&b, EVENT_DECISION, "address-check"));
     hand_over("n1", "n2");
+}
+
+TEST(after_timeouts_only_a_service_with_commands_waits_long, .rows = 2)
+{
+    begin_with_page();
+    bench_wait(&b, RETURN_MS);
+    core_service(b.core, 0)->can_promote = _i == 1;
+    fails(PAGE, CAUSE_HUNG);
+    bench_wait(&b, _i == 1 ? RETURN_MS - 1 : 1999);
+    ck_assert(!bench_told(&b, EVENT_DECISION, "address-check"));
+    bench_wait(&b, 1);
+    ck_assert(bench_told(&b, EVENT_DECISION, "address-check"));
 }
 
 static void expect_retry(int64_t pause_ms, const char *from, const char *to)

@@ -8,6 +8,7 @@
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
 #include "orchestrator/core/ledger/move_vips.h"
+#include "orchestrator/core/ledger/refuge.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
@@ -82,6 +83,7 @@ static void set_goal(struct core *core, struct service *s, const struct decision
     if (s->from != NONE && is_flapping_cause(d->rule))
         move_date(core, s);
     move_limits_spend(core, service);
+    refuge_note_goal(core, service);
     move_report_decision(core, s, d->text, effects);
     if (s->is_observed) {
         move_observe(core, service);
@@ -359,6 +361,7 @@ static void finish(struct core *core, struct service *s, const char *doubt, stru
                     core_node_of(core, s->target)->name, doubt);
     if (core_member(core, s->target)->verdict == STATE_CRITICAL && doubt[0] != '\0')
         note_failed_start(core, s, effects);
+    refuge_note_arrival(core, number_of(core, s));
     move_finish(core, number_of(core, s), effects);
 }
 

@@ -29,8 +29,17 @@ static int32_t old_node(const struct wish *w)
     return w->vip != NULL ? w->vip->holder : core_member(w->core, service_of(w)->active)->node;
 }
 
-/* A new step beneath the service asks for a new stop, a lost node can be ended otherwise, and a
- * failover may enforce the stop that a planned move could not. */
+/* Returns when a person has last asked for this drain, or 0. */
+static int64_t find_request_ms(const struct core *core, int32_t service, enum rule rule)
+{
+    int32_t active = core_service(core, service)->active;
+    const struct node *node = active == NONE ? NULL : core_node_of(core, active);
+    return rule == RULE_DRAIN && node != NULL && node->in_maintenance ? node->maintenance_since_ms
+                                                                      : 0;
+}
+
+/* A new request or step beneath the service asks for a new stop, a lost node can be ended
+ * otherwise, and a failover may enforce the stop that a planned move could not. */
 static bool has_failed_stop(struct wish *w)
 {
     const struct service *s = service_of(w);
@@ -46,7 +55,10 @@ static bool has_failed_stop(struct wish *w)
     bool may_enforce = cause_urgency(w->rule) == MOVE_FAILURE &&
                        ledger_goal(s).urgency != MOVE_FAILURE && w->target != s->active &&
                        fence_can(w->core, old_node(w));
-    if (node_is_reached(node) && (may_enforce || w->core->at_ms >= order_retry_ms(w->core, s)))
+    bool is_asked_again =
+        find_request_ms(w->core, w->service, w->rule) > core_service_more(w->core, s)->moved_ms;
+    if (node_is_reached(node) &&
+        (may_enforce || is_asked_again || w->core->at_ms >= order_retry_ms(w->core, s)))
         return false;
     if (node_is_reached(node))
         rule_wake(w->d, order_retry_ms(w->core, s));
@@ -138,7 +150,7 @@ struct stop_terms holds_stop_terms(const struct core *core, int32_t service, int
                           cause_urgency(rule) == MOVE_FAILURE || outage_ms != 0 ||
                           core_service(core, service)->verdict == STATE_CRITICAL,
         .may_fence_any = is_urgent,
-        .outage_ms = is_urgent ? outage_ms : 0,
+        .outage_ms = is_urgent ? outage_ms : find_request_ms(core, service, rule),
         .with_group = !is_urgent && !is_for_others && rule != RULE_STOPPED &&
                       target != core_service(core, service)->active && rule != RULE_TOGETHER};
 }

@@ -20,6 +20,7 @@
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/recovery/role_lease.h"
+#include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/replication/scores.h"
 #include "orchestrator/core/rules/command_limit.h"
@@ -496,7 +497,8 @@ static bool leave_fenced_target(struct move *m)
            take(m, ACTION_GIVE_UP, "it was switched off");
 }
 
-/* Another node may do better, unless a requirement is to blame or the service works nowhere. */
+/* Another node may do better, unless a requirement is to blame, the service works nowhere, or no
+ * other member has its data. */
 static bool confirm(struct move *m)
 {
     const struct member *target = core_member(m->core, m->goal.member);
@@ -517,6 +519,8 @@ static bool confirm(struct move *m)
         restart_pace_start_end_ms(m->core, m->goal.member) <= m->core->at_ms &&
         decide_is_allowed(m->core, m->service, NULL, &(struct decision){.wake_ms = NEVER_MS}) &&
         has_other_place(m, m->goal.member) &&
+        promotion_allows(m->core, m->service, RULE_PLACE, &(int32_t){NONE}, NULL,
+                         &(struct decision){.wake_ms = NEVER_MS}) &&
         order_find_missing(m->core, m->service, NONE, m->d).service == NONE;
     return take(m, tries_another ? ACTION_GIVE_UP : ACTION_FINISH,
                 verdict_explain_member(m->core, m->goal.member, text));

@@ -83,7 +83,7 @@ int32_t order_find_user_of(const struct core *core, int32_t member);
 struct stop_terms {
     uint64_t index;      /* A stop that has failed after this entry is not tried again. */
     bool backs_off;      /* Nor is one that failed earlier, until its time has come. */
-    int64_t outage_ms;   /* That does not hold for one from before this outage. */
+    int64_t outage_ms;   /* That does not hold for one from before this outage, or request. */
     bool may_fence_lost; /* A node that cannot be reached may be switched off. */
     bool may_fence_any;
     bool with_group; /* The followers have to stop, too. */

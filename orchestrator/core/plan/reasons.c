@@ -1,4 +1,5 @@
 #include "orchestrator/core/plan/reasons.h"
+#include "orchestrator/core/ledger/refuge.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
@@ -148,6 +149,59 @@ static bool is_halted(struct look *l)
            look_want(l, look_find_other(l), _("its instance is stopped there"));
 }
 
+/* Returns when this member, which may be NONE, has failed to take over during the maintenance of
+ * that node, or 0. */
+static int64_t find_refusal_ms(const struct core *core, int32_t member, const struct node *drained)
+{
+    int64_t until_ms =
+        member == NONE ? 0 : core_member_more(core, core_member(core, member))->avoid_until_ms;
+    return until_ms != 0 && until_ms - AVOID_MS >= drained->maintenance_since_ms
+               ? until_ms - AVOID_MS
+               : 0;
+}
+
+static bool undoes_drain(struct look *l)
+{
+    int32_t refuge = refuge_find(l->core, l->service);
+    if (refuge == NONE || refuge == l->s->active || !core_node_of(l->core, refuge)->in_maintenance)
+        return false;
+    const struct node *node = core_node_of(l->core, refuge);
+    bool has_failed = false;
+    for (int32_t i = l->s->member_first; i < l->s->member_first + l->s->member_count; i++) {
+        bool was_tried = find_refusal_ms(l->core, i, node) != 0;
+        if (!was_tried && (i == l->s->active || core_is_fit(l->core, i, NULL)))
+            return false;
+        has_failed |= was_tried;
+    }
+    return has_failed && fit_can_return(l->core, refuge) &&
+           can_go(l, refuge, l->wish.rule, l->wish.holds, &(struct decision){0}) &&
+           look_want(l, refuge, _("it could not be started on another node"));
+}
+
+/* Each try interrupts it, so only a new request brings the next one forward. */
+static bool awaits_next_drain(struct look *l)
+{
+    if (!look_node(l)->in_maintenance || !ledger_was_moved_by(l->s, RULE_DRAIN_UNDONE))
+        return false;
+    int64_t refusal_ms = find_refusal_ms(l->core, look_find_other(l), look_node(l));
+    return refusal_ms != 0 && l->core->at_ms < refusal_ms + REMEMBERED_MS;
+}
+
+static bool has_undone_drain(struct look *l)
+{
+    char wait[32];
+    if (!awaits_next_drain(l))
+        return false;
+    int64_t due_ms = find_refusal_ms(l->core, look_find_other(l), look_node(l)) + REMEMBERED_MS;
+    rule_wake(l->d, due_ms);
+    rule_decide(l->d, l->trace, RULE_DRAIN_UNDONE,
+                "it could not be started on %s: repair that, then repeat 'ephorctl drain %s'; "
+                "otherwise the next try is in %s",
+                core_node_of(l->core, look_find_other(l))->name, look_node(l)->name,
+                rule_time_left(l->core, l->trace, due_ms, wait));
+    return true;
+}
+
 static bool is_drained(struct look *l)
 {
     bool is_leaving = shutdown_drains(l->core, look_node(l));
@@ -155,6 +209,8 @@ static bool is_drained(struct look *l)
         rule_pass(l->trace, RULE_DRAIN, "%s is not in maintenance", look_node(l)->name);
         return false;
     }
+    if (!is_leaving && awaits_next_drain(l))
+        return false;
     l->wish.holds |= is_leaving ? HOLD_ANSWER : 0;
     return look_want(l, look_find_other(l),
                      is_leaving ? _("its node is shutting down") : _("its node is in maintenance"));
@@ -388,6 +444,7 @@ const struct reason plan_reasons[] = {
     {RULE_IN_PLACE, OF_UNPLACED | OF_PLACED, 0, reason_is_in_place},
     {RULE_TOGETHER, OF_UNPLACED | OF_FOLLOWER, HOLDS_OF_ALL | HOLD_BASE | HOLD_OLD_NODE,
      reason_is_away_from_head},
+    {RULE_DRAIN_UNDONE, OF_UNPLACED | OF_HEAD, HOLDS_IN_PLACE | HOLD_OLD_NODE, undoes_drain},
     {RULE_PROVIDER, OF_UNPLACED | OF_HEAD, HOLDS_OF_ALL | HOLD_PAUSE | HOLD_OLD_NODE, must_return},
     {RULE_PLACE, OF_UNPLACED, HOLDS_IN_PLACE, reason_has_no_place},
     {RULE_PAUSED, OF_PLACED, 0, is_held},
@@ -410,6 +467,7 @@ const struct reason plan_reasons[] = {
     {RULE_UNANNOUNCED, OF_HEAD | OF_NEAR_GROUP, HOLDS_OF_TRIAL, is_unannounced},
     {RULE_ADDRESS_CHECK, OF_HEAD, HOLDS_OF_TRIAL, fails_address_check},
     {RULE_BETTER_MEMBER, OF_HEAD, HOLDS_OF_TRIAL, has_better_member},
+    {RULE_DRAIN_UNDONE, OF_HEAD, 0, has_undone_drain},
     {RULE_SITE_RETURN, OF_HEAD, HOLDS_OF_PLAN, returns_to_site},
     {RULE_FAILBACK, OF_HEAD, HOLDS_OF_PLAN | HOLD_MOVES, fails_back},
     {RULE_HEALTHY, OF_PLACED, 0, stays},

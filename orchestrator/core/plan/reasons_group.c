@@ -19,7 +19,7 @@ static bool may_join(const struct look *l, int32_t place, char reason[TEXT_SIZE]
 {
     return core_is_fit(l->core, place, reason) ||
            (core_node_of(l->core, place)->in_maintenance && fit_can_return(l->core, place) &&
-            (l->s->active == NONE || ledger_was_moved_by(l->head, RULE_TOGETHER)));
+            (l->s->active == NONE || cause_has(ledger_goal(l->head).rule, MOVE_JOINS_GROUP)));
 }
 
 /* What an operator has done with the head also goes for the follower. */

@@ -4,6 +4,7 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/better_member.h"
@@ -13,9 +14,11 @@
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/partial.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 enum {
     RETRY_MS = 30000,
+    HURRIED_MS = 2000, /* Checks of the member that hang, too, have reported that by then. */
     SHARE_LINGERS_MS = 300000, /* A share may outlast its cause for so long. */
 };
 
@@ -66,16 +69,11 @@ static const struct check *find_failure(const struct core *core, const struct vi
     return check != NULL ? check : find_share(core, vip);
 }
 
-static int32_t next_in_group(const struct core *core, int32_t head, int32_t i)
-{
-    return dependency_next_follower(core, head, i == head ? NONE : i);
-}
-
 /* A further move costs nothing if no client is served and no data is at stake. */
 static bool may_retry(const struct core *core, const struct vip *vip, const struct check *check)
 {
     int32_t head = dependency_head(core, vip->service);
-    for (int32_t s = head; s != NONE; s = next_in_group(core, head, s))
+    for (int32_t s = head; s != NONE; s = dependency_next_of_group(core, head, s))
         if (service_data(core, s).has_primary)
             return false;
     return !is_partial(check);
@@ -102,6 +100,15 @@ static int64_t failed_ms(const struct core *core, const struct check *check)
     return is_partial(check) ? core_check_more(core, check)->partial.since_ms : check->since_ms;
 }
 
+/* Timeouts have taken their time already, and addresses alone can move without harm. */
+static bool may_hurry(const struct core *core, const struct vip *vip, const struct check *check)
+{
+    const struct service *s = core_service(core, vip->service);
+    struct check_views views = survey_views(core, (int32_t)(check - core_check(core, 0)));
+    return core->rules >= RULES_EVIDENCE && !is_partial(check) && !s->is_tied &&
+           !activity_moves_by_command(s) && (views.bad & ~views.by_cause[CAUSE_HUNG]) == 0;
+}
+
 /* The checks of the member and of its address notice a crash, or its end, at different times. A
  * share may also stem from before a move or a restart. */
 static int64_t confirmed_ms(const struct core *core, const struct vip *vip,
@@ -110,7 +117,8 @@ static int64_t confirmed_ms(const struct core *core, const struct vip *vip,
     int64_t changed_ms = later(vip->since_ms, core_member(core, holder_of(core, vip))->since_ms);
     if (is_partial(check) && changed_ms > failed_ms(core, check))
         return changed_ms + SHARE_LINGERS_MS;
-    return later(changed_ms, failed_ms(core, check)) + RETURN_MS;
+    return later(changed_ms + RETURN_MS,
+                 failed_ms(core, check) + (may_hurry(core, vip, check) ? HURRIED_MS : RETURN_MS));
 }
 
 /* Each pause includes the age that the failure had at the last move, and so it doubles. The last
@@ -192,7 +200,7 @@ int32_t address_check_find_for_group(const struct core *core, int32_t head, stru
                                      char why[LINE_SIZE])
 {
     int32_t node = core_member(core, core_service(core, head)->active)->node, best = NONE;
-    for (int32_t s = head; s != NONE; s = next_in_group(core, head, s))
+    for (int32_t s = head; s != NONE; s = dependency_next_of_group(core, head, s))
         for (int32_t i = core_service(core, s)->vips; i != NONE; i = core_vip(core, i)->next)
             if (best == NONE && core_vip(core, i)->holder == node)
                 best = address_check_find_target(core, core_vip(core, i), d, why);
@@ -233,7 +241,7 @@ void address_check_note_left(struct core *core, int32_t member)
 void address_check_note_move(struct core *core, int32_t head)
 {
     address_check_note_left(core, core_service(core, head)->from);
-    for (int32_t s = head; s != NONE; s = next_in_group(core, head, s))
+    for (int32_t s = head; s != NONE; s = dependency_next_of_group(core, head, s))
         for (int32_t i = core_service(core, s)->vips; i != NONE; i = core_vip(core, i)->next)
             if (find_check(core, core_vip(core, i), SERVING_PARTLY) != NULL)
                 core_vip(core, i)->has_moved_for_check = true;

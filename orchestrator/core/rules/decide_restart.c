@@ -86,9 +86,13 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
     bool is_replaceable = has_elsewhere(core, member, d);
     if (is_replaceable && tries_max == 0)
         return _("restart_tries is 0");
-    /* Its stop would first wait for it, with systemd for up to 90 s. */
-    if (shared_cause_is_hanging(core, member) && decide_may_hand_over(core, member))
+    /* Its stop would first wait for it, with systemd for up to 90 s. If the addresses have not left
+     * after a moment, something holds them. */
+    if (shared_cause_is_hanging(core, member) && decide_may_hand_over(core, member) &&
+        core->at_ms < m->since_ms + RETURN_MS) {
+        rule_wake(d, m->since_ms + RETURN_MS);
         return _("it hangs, and another member can take its addresses at once");
+    }
     /* Another member that becomes fit later is a reason to move first. */
     int32_t head = dependency_head(core, m->service);
     rule_wake(d, fit_again_ms(core, head));

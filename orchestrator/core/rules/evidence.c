@@ -44,6 +44,18 @@ void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off)
             expire(core, core_member(core, i), was_cut_off);
 }
 
+void evidence_note_resume(struct core *core, int32_t service, int32_t node)
+{
+    for (int32_t i = 0; i < core_member_count(core) && core->rules >= RULES_PLANNER; i++) {
+        struct member *m = core_member(core, i);
+        if (m->verdict == STATE_CRITICAL && !core_is_idle(core, i) &&
+            (node == NONE || m->node == node) &&
+            (service == NONE ||
+             dependency_head(core, m->service) == dependency_head(core, service)))
+            expire(core, m, false);
+    }
+}
+
 /* The results of a single controller arrive in order. */
 static bool has_several_sources(const struct core *core, const struct member *m)
 {

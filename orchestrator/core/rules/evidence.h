@@ -11,6 +11,10 @@ void evidence_expire(struct core *core, int32_t member);
 /* Does that for the members of a node. If it was cut off, runs that began then may still fail. */
 void evidence_expire_node(struct core *core, int32_t node, bool was_cut_off);
 
+/* A pause or freeze of the group of this service and of this node has ended; NONE stands for all. A
+ * person may just have repaired what has failed meanwhile. */
+void evidence_note_resume(struct core *core, int32_t service, int32_t node);
+
 /* Only sets the state, for a core that is still being filled. */
 void evidence_mark_stale(struct core *core, struct member *member, bool was_cut_off);
 

@@ -42,6 +42,8 @@ void pause_set(struct core *core, const struct fact *f, struct effects *effects)
         return;
     }
     core->is_paused = pause;
+    if (!pause)
+        evidence_note_resume(core, NONE, NONE);
     stale_services(core);
     core->paused_since_ms = core->at_ms;
     core->paused_until_ms = pause ? until_ms(core, f) : 0;
@@ -133,6 +135,7 @@ static uint32_t place_of(const struct core *core, const struct pause *pause)
 
 static void drop_pause(struct core *core, uint32_t i)
 {
+    evidence_note_resume(core, core->pauses[i].service, core->pauses[i].node);
     core->pause_count--;
     memmove(&core->pauses[i], &core->pauses[i + 1],
             (core->pause_count - i) * sizeof(core->pauses[0]));
@@ -321,6 +324,7 @@ void pause_end_expired(struct core *core, struct effects *effects)
 {
     if (core->is_paused && core->paused_until_ms > 0 && core->at_ms >= core->paused_until_ms) {
         core->is_paused = false;
+        evidence_note_resume(core, NONE, NONE);
         core->paused_until_ms = 0;
         core->is_fence_stale = true;
         stale_services(core);

@@ -9,7 +9,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
                    instance.booted_ms != 0 || instance.restarted_ms != 0 ||
                    instance.failed_halts > 0 || instance.is_halted || instance.was_launched ||
                    instance.is_declared || instance.failed_ms != 0 || instance.doubted_ms != 0 ||
-                   instance.owes_halt;
+                   instance.owes_halt || instance.is_refuge;
     visit_bool(v, &has_worked);
     visit_bool(v, &has_any);
     if (v->mode == VISIT_READ)
@@ -29,6 +29,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &instance.owes_halt);
     visit_bool(v, &instance.was_launched);
     visit_bool(v, &instance.is_declared);
+    visit_bool(v, &instance.is_refuge);
     if (v->mode == VISIT_READ)
         core_change_member(core, m)->instance = instance;
 }

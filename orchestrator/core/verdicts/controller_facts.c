@@ -326,6 +326,8 @@ void controllers_apply_freeze(struct core *core, const struct fact *f, struct ef
     if (strcmp(c->frozen, f->freeze.text) == 0)
         return;
     text_copy(c->frozen, sizeof(c->frozen), f->freeze.text);
+    if (c->frozen[0] == '\0')
+        evidence_note_resume(core, NONE, NONE);
     stale_services(core);
     journal_add(effects, SEVERITY_WARNING, EVENT_FREEZE,
                 controllers_name(core, f->freeze.controller, name), "%s%s",
@@ -338,6 +340,8 @@ static void node_freeze(struct core *core, int32_t i, const char *text, struct e
     if (strcmp(node->frozen, text) == 0)
         return;
     text_copy(node->frozen, sizeof(node->frozen), text);
+    if (node->frozen[0] == '\0')
+        evidence_note_resume(core, NONE, i);
     stale_node(core, i);
     journal_add(effects, SEVERITY_WARNING, EVENT_FREEZE, node->name, "%s%s",
                 node->frozen[0] ? "frozen by a file 'freeze': " : "no longer frozen", node->frozen);

@@ -324,11 +324,13 @@ static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_o
         int code = ctl_get_about(ctl, ctl->operands[0], &status);
         if (code != CTL_OK)
             return code;
-        size_t left =
-            count_left(ctl, status, false, &moving) + count_down(ctl, status, leaving, false);
+        size_t down = count_down(ctl, status, leaving, false);
+        size_t left = count_left(ctl, status, false, &moving) + down;
         if (moving > 0)
             still_ms = now_mono_ms();
-        bool is_over = (left == 0 && moving == 0) || now_mono_ms() - still_ms > 2000;
+        /* After a failed stop, dependants start again only when new results have come. */
+        bool is_over =
+            (left == 0 && moving == 0) || now_mono_ms() - still_ms > (down > 0 ? 12000 : 2000);
         print_switched_off(ctl, status, were_on);
         if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
