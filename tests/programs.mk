@@ -441,7 +441,7 @@ test_perfdata_SOURCES = tests/unit/test_perfdata.c
 test_ping_SOURCES = tests/unit/test_ping.c
 test_pki_SOURCES = tests/unit/test_pki.c
 test_plan_SOURCES = tests/plan/stack.h tests/plan/test_core_stops.c tests/plan/test_logged_steps.c \
-	tests/plan/test_order.c tests/plan/test_steps.c
+	tests/plan/test_core_drains.c tests/plan/test_order.c tests/plan/test_steps.c
 test_plugin_SOURCES = tests/unit/test_plugin.c
 test_plugin_output_SOURCES = tests/unit/test_plugin_output.c
 test_policy_changes_SOURCES = tests/unit/test_policy_changes.c

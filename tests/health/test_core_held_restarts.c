@@ -145,6 +145,7 @@ static void fail_together(void)
         fails(i, CAUSE_WRONG);
     bench_wait(&b, MANY_HOLD_MS);
     bench_ask(&b, VERB_RESUME, "", "");
+    bench_wait(&b, RETURN_MS); /* Rule 39 waits so long for new results. */
     ck_assert(bench_told(&b, EVENT_HOLD, "failing-alike"));
     bench_done(&b, ORDER_RESTART, "n1");
     bench_done(&b, ORDER_RESTART, "n2");

@@ -2,6 +2,7 @@
 #ifndef TESTS_PLAN_STACK_H
 #define TESTS_PLAN_STACK_H
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
 
@@ -87,6 +88,22 @@ static inline void stack_open(struct stack kind)
     bench_reach(&b, "n2", true);
     ck_assert_str_eq(stack_carry_out(), "start files n1, start app n1, start web n1, ");
     bench_wait(&b, 700000);
+}
+
+#define STOPS "stop web n1, stop app n1, "
+#define STARTS_ON(node) "start files " node ", start app " node ", start web " node ", "
+
+static inline void expect(const char *commands)
+{
+    ck_assert_str_eq(stack_carry_out(), commands);
+}
+
+static inline void expect_all_on(int32_t node)
+{
+    for (int32_t i = 0; i < SERVICES; i++) {
+        ck_assert(!ledger_is_moving(service(i)));
+        ck_assert_int_eq(core_member(b.core, service(i)->active)->node, node);
+    }
 }
 
 static inline void stack_close(void)

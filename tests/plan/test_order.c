@@ -4,23 +4,7 @@
 #include "orchestrator/core/verdicts/health.h"
 #include "tests/plan/stack.h"
 
-#define STOPS "stop web n1, stop app n1, "
-#define STARTS_ON(node) "start files " node ", start app " node ", start web " node ", "
-
 SUITE(.teardown = stack_close);
-
-static void expect(const char *commands)
-{
-    ck_assert_str_eq(stack_carry_out(), commands);
-}
-
-static void expect_all_on(int32_t node)
-{
-    for (int32_t i = 0; i < SERVICES; i++) {
-        ck_assert(!ledger_is_moving(service(i)));
-        ck_assert_int_eq(core_member(b.core, service(i)->active)->node, node);
-    }
-}
 
 /* The restart of files fails, so that it has to leave n1. */
 static void break_files(void)
@@ -35,47 +19,6 @@ TEST(a_group_stops_from_the_top_and_starts_from_the_bottom)
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
     expect(STOPS "stop files n1, " STARTS_ON("n2"));
     expect_all_on(1);
-}
-
-TEST(a_drain_that_cannot_start_the_group_is_undone_until_it_is_repeated, .rows = 2)
-{
-    stack_open((struct stack){.is_group = true});
-    failing = _i == 0 ? "start files n2, " : "start web n2, ";
-    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    ck_assert_ptr_nonnull(strstr(stack_carry_out(), "stop files n2, " STARTS_ON("n1")));
-    expect_all_on(0);
-    bench_wait(&b, 300000);
-    expect("");
-    ck_assert_int_eq(service(FILES)->rule, RULE_DRAIN_UNDONE);
-    failing = "";
-    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    expect(STOPS "stop files n1, " STARTS_ON("n2"));
-}
-
-TEST(a_complete_drain_is_never_undone)
-{
-    stack_open((struct stack){.is_group = true});
-    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    expect(STOPS "stop files n1, " STARTS_ON("n2"));
-    failing = "start web n2, ";
-    bench_ask(&b, VERB_RESTART, "app", "");
-    stack_carry_out();
-    bench_wait(&b, 20000);
-    ck_assert_ptr_null(strstr(stack_carry_out(), "n1"));
-}
-
-TEST(a_repeated_drain_tries_a_failed_stop_again_at_once, .rows = 2)
-{
-    stack_open((struct stack){.is_group = true});
-    failing = _i == 0 ? "stop files n1, " : "stop app n1, ";
-    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    stack_carry_out();
-    bench_wait(&b, 5000);
-    stack_carry_out();
-    expect_all_on(0);
-    failing = "";
-    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
-    expect(STOPS "stop files n1, " STARTS_ON("n2"));
 }
 
 TEST(a_failure_from_a_pause_is_checked_again_before_a_restart, .rows = 4)

@@ -366,6 +366,7 @@ TEST(test_rule_03_a_service_is_paused_alone)
     ck_assert_int_eq(core_member(b.core, 0)->step, STEP_IDLE);
     ck_assert(!b.core->is_paused);
     bench_ask(&b, VERB_RESUME_OBJECT, "web", "");
+    bench_say(&b, 1, 0, STATE_CRITICAL); /* rule 39 */
     ck_assert_int_eq(core_member(b.core, 0)->step, STEP_RESTARTING);
 }
 

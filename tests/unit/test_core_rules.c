@@ -68,6 +68,7 @@ TEST(test_rule_03_paused)
     ck_assert_int_eq(web()->phase, PHASE_STEADY);
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n1"), 0); /* the address stays */
     bench_ask(&b, VERB_RESUME, "", "");
+    bench_say(&b, 1, 0, STATE_CRITICAL); /* rule 39 */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
 
@@ -83,6 +84,7 @@ TEST(test_rule_03_a_pause_ends_by_itself)
     ck_assert(b.core->is_paused);
     bench_wait(&b, 30000);
     ck_assert(!b.core->is_paused);
+    bench_say(&b, 1, 0, STATE_CRITICAL); /* rule 39 */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
 
@@ -669,6 +671,7 @@ TEST(test_rule_22_a_frozen_controller_holds_all)
     ck_assert_str_eq(bench_active(&b), "n1");
     ck_assert_uint_ne(bench_order(&b, ORDER_HOLD, "n1"), 0); /* what is held is extended */
     bench_freeze(&b, b.core->leader, "");
+    bench_say(&b, 1, 0, STATE_CRITICAL); /* rule 39 */
     ck_assert_int_eq(web()->phase, PHASE_RELEASING);
 }
 
