@@ -87,6 +87,7 @@ struct check {
         bool is_request : 1;     /* It speaks to a server over the network, as a client does. */
         bool has_thresholds : 1; /* That request may also fail because of a figure. */
         bool is_opaque : 1;      /* Its result need not come from its target. */
+        bool is_passive : 1;
         bool is_connection : 1;  /* That request ends when the port has accepted it. */
         bool is_of_host : 1;     /* It passes whether or not a service runs. */
         bool is_monitor : 1;     /* It asks the agent of its service. */

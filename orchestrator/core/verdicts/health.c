@@ -157,6 +157,20 @@ bool health_awaits_results(const struct core *core, int32_t node)
     return false;
 }
 
+/* After a restart, a blocked SSH port may be known before the checks of the members have run. */
+static bool may_still_answer(const struct core *core, int32_t node)
+{
+    if (core->rules < RULES_EVIDENCE || core_node(core, node)->is_silent)
+        return false;
+    for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
+        const struct check *check = core_check(core, i);
+        if (check->scope == SCOPE_MEMBER && check->failover && !check->runs_on_node &&
+            !check->is_passive && check_has_lost_result(check))
+            return true;
+    }
+    return false;
+}
+
 /* This runs for every opinion, so it avoids survey_ground, which may read all checks of a node. */
 bool health_judge_silence(const struct core *core, int32_t i)
 {
@@ -171,9 +185,11 @@ bool health_judge_silence(const struct core *core, int32_t i)
         lost += node->lost_checks[seat - 1].lost;
     }
     if (asked > 0)
-        return lost == asked || health_find_lost_check(core, i) != NONE;
+        return (lost == asked && !may_still_answer(core, i)) ||
+               health_find_lost_check(core, i) != NONE;
     struct ground g = survey_ground(core, i);
-    return survey_is_dead(&g) || (node->is_silent && health_awaits_results(core, i));
+    return (survey_is_dead(&g) && !may_still_answer(core, i)) ||
+           (node->is_silent && health_awaits_results(core, i));
 }
 
 bool health_is_silent(const struct core *core, int32_t node)

@@ -146,8 +146,8 @@ static void fill_requests(const Ephor__Check *from, struct check *to)
     to->is_request = to->is_connection || plugin == NETWORK_PLUGIN_REQUEST ||
                      from->kind == EPHOR__CHECK_KIND__HTTP ||
                      (from->kind == EPHOR__CHECK_KIND__TALK && !to->is_ping);
-    to->is_opaque =
-        from->kind == EPHOR__CHECK_KIND__PASSIVE || (is_plugin && plugin == NETWORK_PLUGIN_NONE);
+    to->is_passive = from->kind == EPHOR__CHECK_KIND__PASSIVE;
+    to->is_opaque = to->is_passive || (is_plugin && plugin == NETWORK_PLUGIN_NONE);
 }
 
 static void fill_rules(const Ephor__Check *from, struct check *to)
