@@ -72,16 +72,17 @@ static void journal_end(const Ephor__ProblemRecord *record, struct effects *effe
 {
     const Ephor__ProblemCourse *c = record->course;
     char age[32];
-    if (c->state != STATE_OK || c->subsumed != SUBSUMED_NOT)
+    bool is_of_service = strcmp(record->key, record->service) == 0;
+    if (c->state != STATE_OK || (c->subsumed != SUBSUMED_NOT && !is_of_service))
         return;
     text_from_age(age, sizeof(age), c->ended_wall_ms - c->since_wall_ms);
-    if (c->end == END_REMOVED)
+    if (c->end == END_REMOVED || (c->end == END_UNMEASURED && is_of_service))
         journal_add(effects, SEVERITY_INFO, EVENT_NOTICE, record->key,
-                    "is no longer monitored; its problem had lasted for %s", age);
+                    "%s; its problem had lasted for %s",
+                    c->end == END_REMOVED ? PROBLEM_REMOVED : PROBLEM_UNMEASURED, age);
     else if (c->end == END_RENAMED)
         journal_add(effects, SEVERITY_INFO, EVENT_NOTICE, record->key,
-                    "is now monitored as %s; its problem had lasted for %s", record->successor,
-                    age);
+                    PROBLEM_RENAMED " %s; its problem had lasted for %s", record->successor, age);
 }
 
 static void store(struct problem_records *records, const Ephor__ProblemRecord *record,

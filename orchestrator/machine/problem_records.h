@@ -35,6 +35,11 @@ enum problem_end {
     END_MERGED, /* It lasts, but another problem describes it. */
 };
 
+/* A journal line that begins like this says that a problem has ended without a recovery. */
+#define PROBLEM_REMOVED "is no longer monitored"
+#define PROBLEM_UNMEASURED "is no longer checked"
+#define PROBLEM_RENAMED "is now monitored as"
+
 /* For how many receivers does a cause say all that there is to say? */
 enum problem_subsumed { SUBSUMED_NOT, SUBSUMED_FOR_SOME, SUBSUMED_FOR_ALL };
 

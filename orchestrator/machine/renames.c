@@ -3,6 +3,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/onset.h"
 #include "orchestrator/machine/machine.h"
 #include "orchestrator/proto/message_copy.h"
 
@@ -154,8 +155,9 @@ static void move_silences(const struct renames *r, struct notifications *notific
         notifications_index(notifications);
 }
 
-/* An acknowledgement covers a problem only as grave as it was by then, so that needs its course.
- * The record knows of one of a cause, and the silences of one that is newer than the record. */
+/* The escalation of a critical problem counts from its beginning, and an acknowledgement covers a
+ * problem only as grave as it was by then. The record knows of one of a cause, and the silences of
+ * one that is newer than the record. */
 static void continue_problems(const struct renames *r, struct machine *machine)
 {
     Ephor__Notification m = EPHOR__NOTIFICATION__INIT;
@@ -172,8 +174,10 @@ static void continue_problems(const struct renames *r, struct machine *machine)
         message_set_text(&record->successor, successor);
         Ephor__ProblemRecord copy = EPHOR__PROBLEM_RECORD__INIT;
         copy.key = name;
-        copy.course = record->course;
-        if (record->course->quiet == QUIET_ACKNOWLEDGED ||
+        Ephor__ProblemCourse course = *record->course;
+        course.alone_wall_ms = r->next->wall_ms; /* Its results return one by one. */
+        copy.course = &course;
+        if (course.state == STATE_CRITICAL || course.quiet == QUIET_ACKNOWLEDGED ||
             notifications_quiet(&machine->notifications, r->old, record->key, r->next->wall_ms,
                                 NULL) == QUIET_ACKNOWLEDGED)
             m.problems[m.n_problems++] = message_copy(&copy);
@@ -207,6 +211,7 @@ static void keep_verdicts(const struct renames *r)
             continue;
         struct check *check = core_check(r->next, core_find_check(r->next, name));
         check->told = old->told;
+        onset_follow_rename(r->next, check, r->old, old);
         if (old->told != STATE_OK)
             text_copy(core_change_check(r->next, check)->text, TEXT_SIZE,
                       core_check_more(r->old, old)->text);

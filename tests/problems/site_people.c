@@ -80,7 +80,7 @@ void site_check_heard(struct site *site)
             outage->usable_s = site->now_s;
         if (is_usable ? seems_well : outage->since_s == 0)
             outage->since_s = is_usable ? 0 : site->now_s;
-        if (is_planned(site, i) || site->now_s == site->operations.rename_s)
+        if (is_planned(site, i))
             outage->excused_s = site->now_s;
         if (!is_usable)
             check_outage(site, i, outage);

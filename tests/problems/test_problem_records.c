@@ -1,5 +1,7 @@
 /* What a person behind a pager that deduplicates gets, through restarts, reloads and silences. */
 #include "orchestrator/status/passive/waits.h"
+#include "orchestrator/status/view/incidents.h"
+#include "orchestrator/sys/now.h"
 #include "tests/problems/on_call.h"
 
 enum { LONG_S = 4 * ESCALATION_S };
@@ -286,6 +288,49 @@ TEST(a_renamed_service_keeps_its_silence, .rows = 3)
     set_web(STATE_CRITICAL, LONG_S);
     ck_assert_int_eq(pager.problems, 1 + (_i == 2));
     ck_assert_int_eq(pager.open_count, _i == 2);
+}
+
+TEST(a_rename_does_not_delay_an_escalation)
+{
+    set_web(STATE_CRITICAL, ESCALATION_S - 20);
+    ck_assert_int_eq(boss.problems, 0);
+    rename_web();
+    pass_seconds(2);
+    set_web(STATE_CRITICAL, 40);
+    ck_assert_int_eq(boss.problems, 1);
+}
+
+static bool has_in_timeline(const struct view *view, const struct incident *incident,
+                            const char *text)
+{
+    for (uint32_t i = 0; i < lines_count(view->lines); i++)
+        if (strstr(lines_at(view->lines, i)->text, text) != NULL &&
+            incidents_has(view, incident, lines_at(view->lines, i)))
+            return true;
+    return false;
+}
+
+TEST(a_report_says_who_was_notified_and_why_an_outage_has_ended, .rows = 2)
+{
+    static struct incidents all;
+    struct view view;
+    Ephor__Policy *policy = on_call_policy();
+    set_web(STATE_CRITICAL, NOTIFIED_S);
+    if (_i == 0) {
+        rename_web();
+    } else {
+        policy->checks[WEB_ON_N1]->id = TEXT("web/n1/other");
+        policy->checks[WEB_ON_N2]->id = TEXT("web/n2/other");
+        adopt(policy, "other checks");
+    }
+    set_web(STATE_OK, NOTIFIED_S);
+    ck_assert_int_eq(view_init(&view, &play.feed, now_wall_ms()), ERR_OK);
+    incidents_find(&all, &view);
+    ck_assert_uint_ge(all.count, 1);
+    ck_assert_str_eq(all.list[0].name, "web");
+    ASSERT_CONTAINS(all.list[0].end, _i == 0 ? "is now monitored as shop" : "is no longer checked");
+    ck_assert(has_in_timeline(&view, &all.list[0], "was notified: web critical"));
+    view_close(&view);
 }
 
 TEST(a_renamed_check_keeps_its_wait)

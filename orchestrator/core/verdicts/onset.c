@@ -51,6 +51,36 @@ void onset_note_check(struct core *core, struct check *check, enum state before,
         core_change_check(core, check)->onset = onset;
 }
 
+static struct onset hand_down(struct onset onset, uint8_t state, int64_t since_ms)
+{
+    if (state != STATE_UNKNOWN)
+        onset = (struct onset){date(onset, state, since_ms), state};
+    return onset.state == STATE_CRITICAL || onset.state == ONSET_URGENT ? onset : (struct onset){0};
+}
+
+void onset_follow_rename(struct core *next, struct check *check, const struct core *old,
+                         const struct check *former)
+{
+    if (former->told == STATE_OK || former->scope == SCOPE_VIP)
+        return;
+    core_change_check(next, check)->onset =
+        hand_down(core_check_more(old, former)->onset,
+                  state_of_check(former->verdict, former->is_urgent), former->since_ms);
+    if (former->scope == SCOPE_NODE) {
+        const struct node *node = core_node(old, former->target);
+        core_node(next, check->target)->onset =
+            hand_down(node->onset, node->verdict, node->since_ms);
+        return;
+    }
+    const struct member *m = core_member(old, former->target);
+    const struct service *s = core_service(old, m->service);
+    struct member *heir = core_member(next, check->target);
+    core_change_member(next, heir)->onset =
+        hand_down(core_member_more(old, m)->onset, m->verdict, m->since_ms);
+    core_change_service(next, core_service(next, heir->service))->onset =
+        hand_down(core_service_more(old, s)->onset, s->verdict, s->state_since_ms);
+}
+
 int64_t onset_of_node(const struct node *node)
 {
     return date(node->onset, node->verdict, node->since_ms);

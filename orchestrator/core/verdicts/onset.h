@@ -14,6 +14,10 @@ void onset_note_service(struct core *core, struct service *service, enum state n
 /* Call this one after the verdict has changed, but before its time does. */
 void onset_note_check(struct core *core, struct check *check, enum state before, bool was_urgent);
 
+/* A check has got another id, and has no result yet. What is critical keeps its beginning. */
+void onset_follow_rename(struct core *next, struct check *check, const struct core *old,
+                         const struct check *former);
+
 /* These return the core time since which the object has been in its state. */
 int64_t onset_of_node(const struct node *node);
 int64_t onset_of_member(const struct core *core, const struct member *member);

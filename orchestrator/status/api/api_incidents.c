@@ -23,7 +23,7 @@ static void write_incident(struct jsonw *w, const struct view *view,
 {
     jsonw_object(w, NULL);
     jsonw_int(w, "number", (int64_t)incident->number);
-    jsonw_text(w, "service", service_name(core_service(view->core, incident->service)));
+    jsonw_text(w, "service", incident->name);
     api_write_time(w, "began", incident->seen_wall_ms);
     api_write_time(w, "decided", incident->decided_wall_ms);
     api_write_time(w, "over", incident->over_wall_ms);

@@ -165,9 +165,13 @@ static void read_finding(const struct view *view, const struct finding *f, uint3
         find_reasons(view, f, problem);
     problem->course.failing_items = problem->items.failing;
     problem->course.critical_items = problem->items.critical;
-    problem->course.subsumed = notify_is_mute(problem)                  ? SUBSUMED_FOR_ALL
-                               : problem->dependence == DEPENDENCE_FULL ? SUBSUMED_FOR_SOME
-                                                                        : SUBSUMED_NOT;
+    /* What a node explains may recover after it. The member that a service has left will not. */
+    bool is_subsumed =
+        problem->dependence == DEPENDENCE_FULL ||
+        (problem->dependence == DEPENDENCE_MINOR && view->findings[f->cause].about.service == NONE);
+    problem->course.subsumed = notify_is_mute(problem) ? SUBSUMED_FOR_ALL
+                               : is_subsumed           ? SUBSUMED_FOR_SOME
+                                                       : SUBSUMED_NOT;
 }
 
 void notify_problem_of(const struct view *view, const struct finding *f,

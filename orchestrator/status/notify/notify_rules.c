@@ -171,6 +171,17 @@ static bool may_be_transient(const struct notify_problem *problem)
     return problem->is_unconnected || problem->state == STATE_UNKNOWN;
 }
 
+/* What has just lost its cause may only be the last to recover. So may what has improved at the
+ * moment at which the acknowledgement of its cause has ended. */
+static int64_t alone_ms(const Ephor__Receiver *receiver, const struct notify_problem *problem,
+                        int64_t now_ms)
+{
+    const Ephor__ProblemCourse *c = &problem->course;
+    int64_t relieved_ms = c->unacked_wall_ms == c->better_wall_ms ? c->better_wall_ms : 0;
+    return past(max_of(c->alone_wall_ms, relieved_ms), now_ms) +
+           min_of(receiver->after_ms, ALONE_MS);
+}
+
 /* Rule 1. */
 static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_problem *problem,
                         int64_t now_ms)
@@ -180,9 +191,7 @@ static int64_t begin_ms(const Ephor__Receiver *receiver, const struct notify_pro
                            : notify_state_since_ms(problem);
     if (problem->quiet == QUIET_ACKNOWLEDGED) /* Only the news escalates. */
         since_ms = max_of(since_ms, problem->news_wall_ms);
-    return max_of(past(since_ms, now_ms) + receiver->after_ms,
-                  past(problem->course.alone_wall_ms, now_ms) +
-                      min_of(receiver->after_ms, ALONE_MS));
+    return max_of(past(since_ms, now_ms) + receiver->after_ms, alone_ms(receiver, problem, now_ms));
 }
 
 bool notify_is_withheld(const Ephor__Receiver *receiver, const struct notified_problem *told,
@@ -218,8 +227,7 @@ enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_pr
         return NEWS_NEW;
     }
     if (state_is_worse(problem->state, told->state)) {
-        *due_ms =
-            past(problem->course.alone_wall_ms, now_ms) + min_of(receiver->after_ms, ALONE_MS);
+        *due_ms = alone_ms(receiver, problem, now_ms);
         if (may_be_transient(problem))
             *due_ms =
                 max_of(*due_ms, past(problem->course.worse_wall_ms, now_ms) + receiver->after_ms);
@@ -239,15 +247,14 @@ enum news notify_judge(const Ephor__Receiver *receiver, const struct notified_pr
         int64_t since_ms =
             problem->earlier_news_ms > told->news_ms ? told->last_wall_ms : problem->news_wall_ms;
         *due_ms = max_of(past(since_ms, now_ms) + receiver->after_ms,
-                         past(problem->course.alone_wall_ms, now_ms) +
-                             min_of(receiver->after_ms, ALONE_MS));
+                         alone_ms(receiver, problem, now_ms));
         return NEWS_NEW;
     }
     int64_t resumed_ms = past(notify_resumed_ms(problem), now_ms);
     if (resumed_ms > past(told->last_wall_ms, now_ms)) {
         bool was_acknowledged =
             told->is_acknowledged || problem->course.unacked_wall_ms > told->last_wall_ms;
-        *due_ms = resumed_ms;
+        *due_ms = max_of(resumed_ms, alone_ms(receiver, problem, now_ms));
         return was_acknowledged && notify_is_pager(receiver) ? NEWS_NEW : NEWS_REMINDER;
     }
     if (receiver->repeat_ms == 0 ||

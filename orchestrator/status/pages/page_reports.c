@@ -22,6 +22,14 @@ static void put_span(struct page *p, int64_t from_ms, int64_t until_ms)
         put_text(p, text_from_age(text, sizeof(text), span_ms));
 }
 
+static void put_subject(struct page *p, const struct incident *incident)
+{
+    if (incident->service == NONE)
+        put_text(p, incident->name);
+    else
+        put_service(p, incident->service);
+}
+
 /* Services that fail with the same entry share a number, so the link names the service. */
 static void incident_row(struct page *p, const struct incident *incident)
 {
@@ -29,9 +37,8 @@ static void incident_row(struct page *p, const struct incident *incident)
     text_format(number, sizeof(number), "%llu", (unsigned long long)incident->number);
     text_format(report, sizeof(report), "/reports/%s?service=", number);
     page_row(p, "", 0, incident->over_wall_ms == 0 ? "critical" : "");
-    put_link(page_cell(p), report, service_name(core_service(p->view->core, incident->service)),
-             number);
-    put_service(page_cell(p), incident->service);
+    put_link(page_cell(p), report, incident->name, number);
+    put_subject(page_cell(p), incident);
     put_time(page_cell(p), incident->seen_wall_ms);
     put_span(page_cell(p), incident->seen_wall_ms, incident->over_wall_ms);
     put_text(page_cell(p), incident->cause);
@@ -46,13 +53,10 @@ static struct incidents *choose(const struct page *p, int32_t service)
     if (all == NULL)
         return NULL;
     incidents_find(all, p->view);
-    for (uint32_t i = 0; i < all->count; i++) {
-        int32_t of = all->list[i].service;
-        if (service == NONE
-                ? list_fits(p->request->service, service_name(core_service(p->view->core, of)))
-                : of == service)
+    for (uint32_t i = 0; i < all->count; i++)
+        if (service == NONE ? list_fits(p->request->service, all->list[i].name)
+                            : all->list[i].service == service)
             all->list[count++] = all->list[i];
-    }
     all->count = count;
     return all;
 }
@@ -125,7 +129,7 @@ static void report_line(struct page *p, const struct incident *incident, const s
 static void report_facts(struct page *p, const struct incident *incident)
 {
     page_facts(p, "incident");
-    put_service(page_fact(p, "service", "Service"), incident->service);
+    put_subject(page_fact(p, "service", "Service"), incident);
     put_date(page_fact(p, "began", "Began"), incident->seen_wall_ms);
     put_text(page_fact(p, "cause", "Observations"), incident->cause);
     put_span(page_fact(p, "decided", "Decided after"), incident->seen_wall_ms,
@@ -148,7 +152,7 @@ static void report_one(struct page *p, const struct incident *incident)
     uint32_t shown = 0;
     char title[2 * NAME_SIZE];
     text_format(title, sizeof(title), _("Incident %llu: %s"), (unsigned long long)incident->number,
-                service_name(core_service(p->view->core, incident->service)));
+                incident->name);
     page_section(p, "head", "");
     page_title(p, incident->over_wall_ms == 0 ? STATE_CRITICAL : STATE_OK, title);
     report_facts(p, incident);
@@ -176,9 +180,7 @@ static bool find_number(const struct view *view, const char *name, const char *s
         incidents_find(all, view);
         for (uint32_t i = 0; i < all->count && !is_found; i++) {
             *incident = all->list[i];
-            is_found =
-                incident->number == (uint64_t)number &&
-                list_fits(services, service_name(core_service(view->core, incident->service)));
+            is_found = incident->number == (uint64_t)number && list_fits(services, incident->name);
         }
     }
     free(all);

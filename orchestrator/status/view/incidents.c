@@ -13,16 +13,33 @@ static bool is_of(const struct line *line, enum event event)
     return strcmp(line->event, event_name(event)) == 0;
 }
 
-/* The service that a line is about: itself, one of its members or addresses. NONE: none is. */
-static int32_t service_of(const struct core *core, const struct line *line)
+/* Returns the name of the service that a line may be about: itself, a member or an address. */
+static const char *name_of(const struct core *core, const struct line *line, char name[ID_SIZE])
 {
-    char name[ID_SIZE];
     int32_t vip = core_find_vip(core, line->object);
-    if (vip != NONE)
-        return core_vip(core, vip)->service;
-    text_copy(name, sizeof(name), line->object);
+    if (vip != NONE && core_vip(core, vip)->service != NONE)
+        return service_name(core_service(core, core_vip(core, vip)->service));
+    text_copy(name, ID_SIZE, line->object);
     name[strcspn(name, " /")] = '\0'; /* "web on n1", "web/n1/http" */
-    return core_find_service(core, name);
+    return name;
+}
+
+static bool is_end_of_record(const struct line *line)
+{
+    return is_of(line, EVENT_NOTICE) && strpbrk(line->object, " /") == NULL &&
+           (text_starts_with(line->text, PROBLEM_REMOVED) ||
+            text_starts_with(line->text, PROBLEM_UNMEASURED) ||
+            text_starts_with(line->text, PROBLEM_RENAMED));
+}
+
+/* The line is like "was notified: n1 critical, web critical". */
+static bool is_notification(const struct line *line, const char *name)
+{
+    char first[NAME_SIZE + 4], later[NAME_SIZE + 4];
+    text_format(first, sizeof(first), ": %s ", name);
+    text_format(later, sizeof(later), ", %s ", name);
+    return is_of(line, EVENT_NOTICE) && text_starts_with(line->text, "was notified:") &&
+           (strstr(line->text, first) != NULL || strstr(line->text, later) != NULL);
 }
 
 /* Does it tell of something that concerns all services? */
@@ -40,9 +57,11 @@ static bool is_common(const struct line *line)
 bool incidents_has(const struct view *view, const struct incident *incident,
                    const struct line *line)
 {
+    char name[ID_SIZE];
     return line->wall_ms >= incident->seen_wall_ms - LINES_BEFORE_MS &&
            (incident->over_wall_ms == 0 || line->wall_ms <= incident->over_wall_ms) &&
-           (service_of(view->core, line) == incident->service || is_common(line));
+           (strcmp(name_of(view->core, line, name), incident->name) == 0 || is_common(line) ||
+            is_notification(line, incident->name));
 }
 
 bool incidents_need(const struct line_wish *wish, const struct line *line)
@@ -53,13 +72,18 @@ bool incidents_need(const struct line_wish *wish, const struct line *line)
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
         if (is_of(line, events[i]))
             return true;
-    return false;
+    return is_end_of_record(line);
 }
 
 /* ---------------------------------------------------------------- the list */
 
 struct clues { /* The lines of a service that precede the record of an incident in its entry. */
     const struct line *cause, *decision, *moved;
+};
+
+struct subject {     /* of a line */
+    int32_t service; /* NONE: It is not in the policy. */
+    const char *name;
 };
 
 static bool is_member(const char *object)
@@ -81,27 +105,29 @@ static bool is_open(const struct incident *incident)
     return incident != NULL && incident->over_wall_ms == 0;
 }
 
-static struct incident *find_last(struct incidents *all, int32_t service)
+static struct incident *find_last(struct incidents *all, struct subject of)
 {
     for (uint32_t i = all->count; i > 0; i--)
-        if (all->list[i - 1].service == service)
+        if (all->list[i - 1].service == of.service &&
+            (of.service != NONE || strcmp(all->list[i - 1].name, of.name) == 0))
             return &all->list[i - 1];
     return NULL;
 }
 
-static struct incident *add(struct incidents *all, int32_t service, const struct line *line)
+static struct incident *add(struct incidents *all, struct subject of, const struct line *line)
 {
     if (all->count == INCIDENTS_MAX) {
         all->count--;
         memmove(all->list, all->list + 1, all->count * sizeof(all->list[0]));
     }
     struct incident *incident = &all->list[all->count++];
-    *incident = (struct incident){.service = service,
+    *incident = (struct incident){.service = of.service,
                                   .number = line->index,
                                   .seen_wall_ms = line->wall_ms,
                                   .last_wall_ms = line->wall_ms,
                                   .object = line->object,
                                   .cause = line->text};
+    text_copy(incident->name, sizeof(incident->name), of.name);
     return incident;
 }
 
@@ -144,12 +170,12 @@ static bool follow(struct incident *open, const struct line *line)
 static void finish_unrecorded(struct incident *open, const struct view *view)
 {
     const struct timeline *t = &view->feed->machine.timeline;
-    const char *name = service_name(core_service(view->core, open->service));
     finish(open, open->last_wall_ms, "its end is not in this journal");
     for (uint32_t i = 0; i < t->count && t->complete_from_wall_ms <= open->last_wall_ms; i++) {
         const struct timeline_event *e = &t->events[i];
         if (e->index > open->number && e->wall_ms >= open->last_wall_ms &&
-            e->state <= STATE_WARNING && e->failing_percent == 0 && strcmp(e->service, name) == 0) {
+            e->state <= STATE_WARNING && e->failing_percent == 0 &&
+            strcmp(e->service, open->name) == 0) {
             finish(open, e->wall_ms, "works again");
             return;
         }
@@ -161,12 +187,12 @@ static bool is_same_entry(const struct line *earlier, const struct line *line)
     return earlier != NULL && earlier->index == line->index;
 }
 
-static void begin(struct incidents *all, int32_t service, const struct clues *clues,
+static void begin(struct incidents *all, struct subject of, const struct clues *clues,
                   const struct line *line)
 {
-    struct incident *incident = find_last(all, service);
+    struct incident *incident = find_last(all, of);
     if (incident == NULL || incident->number != line->index)
-        incident = add(all, service, is_same_entry(clues->cause, line) ? clues->cause : line);
+        incident = add(all, of, is_same_entry(clues->cause, line) ? clues->cause : line);
     incident->over_wall_ms = 0;
     incident->is_outage |= line->severity == SEVERITY_ERROR;
     if (is_same_entry(clues->decision, line))
@@ -175,10 +201,19 @@ static void begin(struct incidents *all, int32_t service, const struct clues *cl
         follow(incident, clues->moved);
 }
 
-static void read_recorded(struct incidents *all, const struct view *view, int32_t service,
+/* A service whose failing check was removed seems to work again, just before its record ends. */
+static void read_end_of_record(struct incident *last, const struct line *line)
+{
+    if (is_open(last))
+        finish(last, line->wall_ms, line->text);
+    else if (last != NULL && line->wall_ms < last->over_wall_ms + SOON_MS)
+        last->end = line->text;
+}
+
+static void read_recorded(struct incidents *all, const struct view *view, struct subject of,
                           struct clues *clues, const struct line *line)
 {
-    struct incident *last = find_last(all, service);
+    struct incident *last = find_last(all, of);
     if (is_cause(line) && !is_same_entry(clues->cause, line))
         clues->cause = line;
     if (is_of(line, EVENT_DECISION) && (is_cause(line) || !is_same_entry(clues->decision, line)))
@@ -188,7 +223,7 @@ static void read_recorded(struct incidents *all, const struct view *view, int32_
     if (is_of(line, EVENT_INCIDENT) && line->severity != SEVERITY_INFO) {
         if (is_open(last))
             finish_unrecorded(last, view);
-        begin(all, service, clues, line);
+        begin(all, of, clues, line);
     } else if (is_open(last)) {
         follow(last, line);
         if (is_of(line, EVENT_INCIDENT))
@@ -206,7 +241,8 @@ static void date_back(struct incidents *all, const struct core *core,
                       const struct timeline_event *election)
 {
     for (struct incident *i = all->list; i < all->list + all->count; i++) {
-        if (i->number < election->index || i->seen_wall_ms < election->led_until_wall_ms ||
+        if (i->service == NONE || i->number < election->index ||
+            i->seen_wall_ms < election->led_until_wall_ms ||
             i->seen_wall_ms > election->wall_ms + SOON_MS)
             continue;
         bool is_first = true;
@@ -226,12 +262,11 @@ static void date_back(struct incidents *all, const struct core *core,
 }
 
 /* An incident lasts as long as its failure, as in the availability. */
-static void date_by_results(struct incidents *all, const struct core *core,
-                            const struct timeline_event *change)
+static void date_by_results(struct incidents *all, const struct timeline_event *change)
 {
     int64_t at_ms = change->wall_ms - change->age_ms;
     for (struct incident *i = all->list; i < all->list + all->count; i++) {
-        if (strcmp(service_name(core_service(core, i->service)), change->service) != 0)
+        if (strcmp(i->name, change->service) != 0)
             continue;
         if (i->number == change->index && at_ms < i->seen_wall_ms)
             i->seen_wall_ms = at_ms;
@@ -252,13 +287,13 @@ static bool is_placement_or_request(const struct line *line)
     return rule == RULE_PLACE || rule == RULE_OPERATOR;
 }
 
-static void read_inferred(struct incidents *all, const struct core *core, int32_t service,
+static void read_inferred(struct incidents *all, const struct core *core, struct subject of,
                           const struct line *line)
 {
-    const struct service *s = core_service(core, service);
-    struct incident *last = find_last(all, service);
+    const struct service *s = core_service(core, of.service);
+    struct incident *last = find_last(all, of);
     if (!is_open(last) && is_cause(line) && !is_placement_or_request(line))
-        last = add(all, service, line);
+        last = add(all, of, line);
     if (last == NULL || (is_open(last) && !follow(last, line)))
         return;
     bool is_decided = last->decided_wall_ms != 0 && !s->is_observed;
@@ -290,21 +325,31 @@ void incidents_find(struct incidents *all, const struct view *view)
         return;
     for (uint32_t i = 0; i < lines_count(view->lines); i++) {
         const struct line *line = lines_at(view->lines, i);
-        int32_t service = incidents_need(NULL, line) ? service_of(view->core, line) : NONE;
+        char name[ID_SIZE];
+        if (!incidents_need(NULL, line))
+            continue;
+        struct subject of = {.name = name_of(view->core, line, name)};
+        of.service = core_find_service(view->core, of.name);
         if (is_of(line, EVENT_INCIDENT) && line->wall_ms < recorded_ms)
             recorded_ms = line->wall_ms; /* The log was replaced, or the clock was set back. */
-        if (service != NONE && line->wall_ms >= recorded_ms)
-            read_recorded(all, view, service, &clues[service], line);
-        else if (service != NONE)
-            read_inferred(all, view->core, service, line);
+        if (is_end_of_record(line))
+            read_end_of_record(find_last(all, of), line);
+        else if (line->wall_ms >= recorded_ms) /* Former services keep no clues. */
+            read_recorded(all, view, of,
+                          of.service == NONE ? &(struct clues){0} : &clues[of.service], line);
+        else if (of.service != NONE)
+            read_inferred(all, view->core, of, line);
     }
     free(clues);
     for (struct incident *i = all->list; i < all->list + all->count; i++)
-        if (is_open(i) && t->incidents_from_wall_ms != 0 && !t->statuses[i->service].has_incident)
+        if (is_open(i) && i->service == NONE)
+            finish(i, i->last_wall_ms, PROBLEM_REMOVED);
+        else if (is_open(i) && t->incidents_from_wall_ms != 0 &&
+                 !t->statuses[i->service].has_incident)
             finish_unrecorded(i, view);
     for (uint32_t i = 0; i < t->count; i++)
         if (t->events[i].is_reported)
             date_back(all, view->core, &t->events[i]);
         else if (t->events[i].age_ms > 0)
-            date_by_results(all, view->core, &t->events[i]);
+            date_by_results(all, &t->events[i]);
 }
