@@ -11,6 +11,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/planned_move.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -335,6 +336,23 @@ static bool may_recover(const struct roll_view *view, int32_t member)
            (standbys_needed(core, member) > 0 || view->at_ms < s->since_ms + ANNOUNCED_MS);
 }
 
+/* What requires a service is stopped for its move, also on other nodes, and may fail to start. */
+static bool has_interrupted_user(const struct core *core, int32_t service, int64_t since_ms,
+                                 char why[LINE_SIZE])
+{
+    struct tie_walk walk;
+    tie_walk_begin(&walk, core, service, WALK_UP);
+    for (int32_t i; core->rules >= RULES_PLANNER && (i = tie_walk_next(&walk)) != NONE;) {
+        const struct service *s = core_service(core, i);
+        bool was_down = s->verdict == STATE_CRITICAL && s->state_since_ms < since_ms;
+        if (!s->is_stopped && !s->is_observed && !was_down && !dependency_is_up(core, i))
+            return roll_because(why, "%s has not worked since %s was moved: see 'ephorctl why %s'",
+                                service_name(s), service_name(core_service(core, service)),
+                                service_name(s));
+    }
+    return false;
+}
+
 bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entry, int32_t node,
                        char why[LINE_SIZE])
 {
@@ -359,6 +377,9 @@ bool roll_is_undrained(const struct roll_view *view, const Ephor__RollNode *entr
                                 service_name(s), entry->name,
                                 s->active == NONE ? "it has no active member"
                                                   : verdict_explain_member(core, s->active, text));
+        if (roll_find_service(entry, s) != NULL && !entry->has_run &&
+            has_interrupted_user(core, service, entry->began_ms, why))
+            return true;
         if (has_gone_down(core, service, entry->began_ms) && !entry->has_run &&
             may_recover(view, m))
             return roll_because(why, "%s has become critical during the drain of %s",
@@ -375,6 +396,10 @@ bool roll_is_needed(const struct roll_view *view, const Ephor__RollNode *entry, 
     {
         const struct member *member = core_member(core, m);
         const struct service *s = service_of(core, m);
+        if (s->active == m && ledger_was_moved_by(s, RULE_DRAIN_UNDONE) &&
+            s->since_ms > entry->began_ms && !entry->has_run)
+            return roll_because(why, "%s could not be started elsewhere, and has returned to %s",
+                                service_name(s), entry->name);
         bool could_serve = s->active != m && (s->run == RUN_ACTIVE || member_works(core, m));
         if (entry->owns_maintenance && could_serve && !may_recover(view, m) &&
             !ledger_is_moving(s) && has_gone_down(core, member->service, entry->began_ms) &&

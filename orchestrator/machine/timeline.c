@@ -153,11 +153,11 @@ static struct service_status status_of(const struct machine *machine, int32_t se
         health = (struct health){.serving = SERVING_NO, .check = NONE};
     bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY ||
                    timeline_lease_ms(core, service) > 0;
-    return (struct service_status){.node = node,
-                                   .state = (uint8_t)health_state(health, (enum state)s->verdict),
-                                   .failing_percent = health.failing_percent,
-                                   .is_planned =
-                                       matters && service_is_planned(machine, service, wall_ms)};
+    return (struct service_status){
+        .node = node,
+        .state = (uint8_t)health_recorded_state(health, (enum state)s->verdict),
+        .failing_percent = health.failing_percent,
+        .is_planned = matters && service_is_planned(machine, service, wall_ms)};
 }
 
 static struct timeline_event *append_status(struct machine *machine, uint64_t index,

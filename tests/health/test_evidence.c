@@ -235,6 +235,52 @@ TEST(a_check_that_may_not_act_still_measures_clients, .rows = COUNT_OF(pages))
     ck_assert(!leaves("n1") && restarts(ON_N1) == 0);
 }
 
+/* The first check of each member is a plugin, and the second a request. */
+static void add_requests(struct core *core)
+{
+    add_pages(core);
+    for (int32_t i = FIRST; i <= SECOND; i++)
+        core_check(core, i)->failover = core_check(core, i)->is_request = true;
+}
+
+TEST(a_plugin_that_fails_everywhere_does_not_interrupt_a_member_that_answers)
+{
+    begin_with(add_requests);
+    bench_ask(&b, VERB_PAUSE, "", "");
+    fails(ON_N1, CAUSE_HUNG);
+    fails(ON_N2, CAUSE_HUNG);
+    bench_wait(&b, MANY_HOLD_MS);
+    bench_ask(&b, VERB_RESUME, "", "");
+    bench_wait(&b, RETURN_MS);
+    ck_assert(restarts(ON_N1) == 0 && restarts(ON_N2) == 1);
+    bench_done(&b, ORDER_RESTART, "n2");
+    passes(ON_N2);
+    fails(ON_N1, CAUSE_HUNG);
+    ck_assert(restarts(ON_N1) == 1 || leaves("n1"));
+}
+
+TEST(a_plugin_that_cannot_run_does_not_outweigh_a_request, .rows = 2)
+{
+    begin_with(add_requests);
+    core_check(b.core, FIRST)->is_connection = core_check(b.core, SECOND)->is_connection = _i;
+    bench_see(&b, 1, ON_N1, STATE_UNKNOWN, CAUSE_LOCAL);
+    bench_see(&b, 1, ON_N2, STATE_UNKNOWN, CAUSE_LOCAL);
+    ck_assert_int_eq(health_of_service(b.core, 0).serving, _i ? SERVING_UNMEASURED : SERVING_YES);
+    ck_assert_int_eq(health_recorded_state(health_of_service(b.core, 0), STATE_UNKNOWN),
+                     _i ? STATE_UNKNOWN : STATE_WARNING);
+    ck_assert(!core_is_fit(b.core, ON_N2, NULL));
+    fails(FIRST, CAUSE_REFUSED);
+    bench_end(&b, ORDER_RESTART, "n1", RESULT_FAILED);
+    ck_assert_int_eq(leaves("n1"), !_i);
+    if (_i)
+        return;
+    hand_over("n1", "n2");
+    passes(FIRST);
+    passes(ON_N1);
+    bench_wait(&b, 120000);
+    ck_assert(!leaves("n2"));
+}
+
 static void add_site(struct core *core)
 {
     for (int32_t i = FIRST; i <= SECOND; i++) {

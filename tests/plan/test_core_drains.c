@@ -10,6 +10,7 @@ TEST(test_rule_57_a_drain_that_cannot_start_the_group_is_undone, .rows = 2)
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
     ck_assert_ptr_nonnull(strstr(stack_carry_out(), "stop files n2, " STARTS_ON("n1")));
     expect_all_on(0);
+    ck_assert_int_eq(service(FILES)->rule, RULE_DRAIN_UNDONE);
     bench_wait(&b, 300000);
     expect("");
     ck_assert_int_eq(service(FILES)->rule, RULE_DRAIN_UNDONE);

@@ -51,6 +51,7 @@ static struct world {
     int64_t now_ms;
     char *allowed;
     bool has_lone_service; /* with one member, on n0 */
+    bool is_lone_user;     /* That service requires s2. */
     char order[NODES + 1]; /* in which commands ran: "1203" */
     Ephor__RollPlan plan;
     bool is_urgent;     /* Warnings stand for critical findings. */
@@ -103,6 +104,7 @@ struct drawn_policy {
     Ephor__Check check[3 * NODES], *checks[3 * NODES];
     Ephor__Replication replication, *replications;
     Ephor__Action action;
+    Ephor__Tie tie, *ties;
     Ephor__Vip vip[NODES], *vips[NODES];
     char texts[5 * NODES][24];
     size_t text_count;
@@ -200,6 +202,11 @@ static inline void adopt(void)
     if (w.has_lone_service) {
         add_service(&p, "lone");
         add_member(&p, 0, 100);
+        ephor__tie__init(p.ties = &p.tie);
+        p.tie.kind = EPHOR__TIE_KIND__TIE_REQUIRES;
+        p.tie.other = 2;
+        p.service[w.node_count].ties = &p.ties;
+        p.service[w.node_count].n_ties = w.is_lone_user;
     }
     if (w.db_members > 0)
         add_database(&p);

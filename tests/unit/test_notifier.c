@@ -529,6 +529,18 @@ TEST(a_pause_that_the_receiver_asks_for_is_kept)
     ck_assert_str_eq(ops()->trouble, "");
 }
 
+TEST(a_receiver_that_was_corrected_is_tried_at_once)
+{
+    tell_problem();
+    asked_pause_ms = 45000;
+    arrive(ERR_DENIED);
+    asked_pause_ms = 0;
+    pass(10);
+    play.feed.machine.policy->receivers[0]->timeout_ms += 1000;
+    pass(2);
+    ck_assert_uint_eq(sent_count, 2);
+}
+
 TEST(nobody_else_tells)
 {
     Ephor__FeedState state = EPHOR__FEED_STATE__INIT;
@@ -764,7 +776,7 @@ static void acknowledge(const char *object)
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     m.object = (char *)(uintptr_t)object;
-    m.author = (char *)(uintptr_t)"root";
+    m.author = (char *)(uintptr_t) "root";
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
     fact.silence_request = &m;
     play_fact(&play, &fact);

@@ -216,6 +216,26 @@ TEST(a_service_that_cannot_return_stops_the_roll)
     ck_assert_int_eq(holder(1), 2);
 }
 
+TEST(a_drain_that_was_undone_stops_the_roll)
+{
+    w.nodes[3].fails_to_hold = true;
+    ck_assert(request(ROLL_VERB(START), "n2"));
+    assert_stops("s2 could not be started elsewhere");
+    ck_assert(holder(2) == 2 && w.nodes[2].runs == 0);
+}
+
+TEST(a_dependant_on_another_node_has_to_survive_the_drain)
+{
+    w.has_lone_service = w.is_lone_user = true;
+    adopt();
+    pass(5000);
+    ck_assert(request(ROLL_VERB(START), "n2"));
+    run_until(0, ROLL_PHASE(DRAINING));
+    w.nodes[0].is_broken = true;
+    assert_stops("lone has not worked since s2 was moved");
+    ck_assert_uint_eq(w.nodes[2].runs, 0);
+}
+
 TEST(a_node_that_fails_after_its_turn_stops_the_roll)
 {
     start();

@@ -178,12 +178,22 @@ static bool undoes_drain(struct look *l)
            look_want(l, refuge, _("it could not be started on another node"));
 }
 
+/* Returns where the next try would go. For a while after a failure, that member is not fit. */
+static int32_t find_next_try(const struct look *l)
+{
+    int32_t found = look_find_other(l), end = l->s->member_first + l->s->member_count;
+    for (int32_t i = l->s->member_first; i < end && found == NONE; i++)
+        if (i != l->s->active && find_refusal_ms(l->core, i, look_node(l)) != 0)
+            found = i;
+    return found;
+}
+
 /* Each try interrupts it, so only a new request brings the next one forward. */
 static bool awaits_next_drain(struct look *l)
 {
     if (!look_node(l)->in_maintenance || !ledger_was_moved_by(l->s, RULE_DRAIN_UNDONE))
         return false;
-    int64_t refusal_ms = find_refusal_ms(l->core, look_find_other(l), look_node(l));
+    int64_t refusal_ms = find_refusal_ms(l->core, find_next_try(l), look_node(l));
     return refusal_ms != 0 && l->core->at_ms < refusal_ms + REMEMBERED_MS;
 }
 
@@ -192,12 +202,12 @@ static bool has_undone_drain(struct look *l)
     char wait[32];
     if (!awaits_next_drain(l))
         return false;
-    int64_t due_ms = find_refusal_ms(l->core, look_find_other(l), look_node(l)) + REMEMBERED_MS;
+    int64_t due_ms = find_refusal_ms(l->core, find_next_try(l), look_node(l)) + REMEMBERED_MS;
     rule_wake(l->d, due_ms);
     rule_decide(l->d, l->trace, RULE_DRAIN_UNDONE,
                 "it could not be started on %s: repair that, then repeat 'ephorctl drain %s'; "
                 "otherwise the next try is in %s",
-                core_node_of(l->core, look_find_other(l))->name, look_node(l)->name,
+                core_node_of(l->core, find_next_try(l))->name, look_node(l)->name,
                 rule_time_left(l->core, l->trace, due_ms, wait));
     return true;
 }

@@ -175,11 +175,14 @@ static int64_t incurable_until_ms(const struct core *core, int32_t member)
     return next_ms > core->at_ms ? next_ms : 0;
 }
 
-/* The first two restarts promise more than a member that is not measured. */
-static bool has_incurable_holder(const struct core *core, const struct service *s)
+/* The first two restarts promise more than a member that is not measured at all. */
+static bool has_worse_holder(const struct core *core, const struct member *m)
 {
+    const struct service *s = core_service(core, m->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (incurable_until_ms(core, i) > 0)
+        if (incurable_until_ms(core, i) > 0 ||
+            (core_is_active(core, i) && core_member(core, i)->verdict == STATE_CRITICAL &&
+             health_answers_clients(core, m)))
             return true;
     return false;
 }
@@ -239,7 +242,7 @@ int32_t fit_find_origin(const struct core *core, const struct service *s)
         return NONE;
     const struct member *m = core_member(core, s->active);
     return m->since_ms < s->since_ms && reports_cause(core, m) && s->from != s->active &&
-                   !service_data(core, m->service).has_primary
+                   !service_data(core, m->service).has_primary && !health_answers_clients(core, m)
                ? s->from
                : NONE;
 }
@@ -253,8 +256,7 @@ static bool is_last_resort(const struct core *core, int32_t member)
         s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
     return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
            !service_data(core, m->service).has_primary && !needs_result(core, member) &&
-           moves_addresses &&
-           (lacks_holder(core, s) || (m->is_known && has_incurable_holder(core, s)));
+           moves_addresses && (lacks_holder(core, s) || (m->is_known && has_worse_holder(core, m)));
 }
 
 /* No other member could be promoted next to it. Once it has that place, it can be stopped in order,

@@ -6,6 +6,7 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
+#include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 /* The checks of a dependency that has crashed fail within this time, with the default timing. */
@@ -14,7 +15,8 @@ enum { DEPENDENCY_CHECK_MS = 3000 };
 /* ---------------------------------------------------------------- rule 40: whose turn is it? */
 
 /* Members of one role are restarted one at a time, lest they all meet their backend cold. An active
- * member never waits for a standby, and where nothing listens, a restart is the only cure. */
+ * member waits for a standby only if its own restart would interrupt clients. Where nothing
+ * listens, a restart is the only cure. */
 static bool awaits_peer(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
@@ -27,8 +29,16 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
         const struct member *peer = core_member(core, i);
         const char *name = core_node(core, peer->node)->name;
         int64_t end_ms = ledger_instance_of(core, i)->restarted_ms + OUTAGE_PAUSE_MS;
-        if (i == member || shared_cause_of(core, peer) != RULE_ALIKE ||
-            core_is_active(core, i) != core_is_active(core, member))
+        if (i == member || shared_cause_of(core, peer) != RULE_ALIKE)
+            continue;
+        if (s->active == member && health_answers_clients(core, m)) {
+            rule_decide(d, trace, RULE_ALIKE,
+                        "several members fail alike, but %s answers requests: a restart on %s has "
+                        "to help first",
+                        core_node(core, m->node)->name, name);
+            return true;
+        }
+        if (core_is_active(core, i) != core_is_active(core, member))
             continue;
         if (restart_pace_pause_end_ms(core, i) < end_ms)
             end_ms = restart_pace_pause_end_ms(core, i);

@@ -67,6 +67,20 @@ static bool measures_serving(const struct core *core, const struct check *check)
            stands_for_clients(core, check);
 }
 
+bool health_answers_clients(const struct core *core, const struct member *m)
+{
+    bool answers = false;
+    for (int32_t i = m->checks; i != NONE; i = core_check(core, i)->next) {
+        const struct check *check = core_check(core, i);
+        if (!asks_like_a_client(check) || !measures_serving(core, check))
+            continue;
+        if (!check->is_known || check_vote(check) > STATE_WARNING)
+            return false;
+        answers |= !check->is_connection;
+    }
+    return answers && m->is_known && core->rules >= RULES_EVIDENCE;
+}
+
 static bool is_failing(const struct opinion *o)
 {
     return o->is_known && (o->attempts > 0 ? o->suspect : o->state) == STATE_CRITICAL;
@@ -318,7 +332,8 @@ struct health health_of_member(const struct core *core, int32_t member)
         return core->rules >= RULES_EVIDENCE && !node->is_silent
                    ? judge(STATE_CRITICAL, tally_worst(core, node->checks))
                    : health_of_node(core, m->node);
-    return judge_checks(core, (enum state)m->verdict, m->checks);
+    bool is_measured = m->verdict == STATE_UNKNOWN && health_answers_clients(core, m);
+    return judge_checks(core, is_measured ? STATE_OK : (enum state)m->verdict, m->checks);
 }
 
 /* ---------------------------------------------------------------- services */
@@ -400,6 +415,18 @@ static bool serves_twice(const struct core *core, const struct service *s)
     return count > 1 && (s->active == NONE || find_failed_check(core, s) == NONE);
 }
 
+/* A check that cannot run leaves the verdicts unknown, but takes nothing from what requests show.
+ */
+static bool is_seen_to_serve(const struct core *core, const struct service *s)
+{
+    uint32_t count = 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count += core_is_active(core, i) && core_member(core, i)->verdict == STATE_UNKNOWN &&
+                 health_serves(health_of_member(core, i));
+    return count > 0 && (!ledger_is_moving(s) || ledger_progress(s) >= GOAL_SERVING) &&
+           find_failed_check(core, s) == NONE;
+}
+
 /* The verdict of a service already combines its active member, its addresses and its data. */
 struct health health_of_service(const struct core *core, int32_t service)
 {
@@ -407,6 +434,8 @@ struct health health_of_service(const struct core *core, int32_t service)
     struct health health = judge((enum state)s->verdict, NONE);
     if (s->verdict == STATE_CRITICAL && serves_twice(core, s))
         return (struct health){.serving = SERVING_YES, .is_twice = true, .check = NONE};
+    if (s->verdict == STATE_UNKNOWN && is_seen_to_serve(core, s))
+        health = judge(STATE_OK, NONE);
     if (!health_serves(health))
         return judge((enum state)s->verdict, find_failed_check(core, s));
     if (core->rules < RULES_HEALTH)

@@ -27,6 +27,9 @@ static inline bool health_serves(struct health health)
 
 bool health_has_passing_check(const struct core *core, const struct member *m);
 
+/* Do all its requests pass, and does one of them ask for more than a connection? */
+bool health_answers_clients(const struct core *core, const struct member *m);
+
 /* Returns the state that users see of an object with this health and verdict. */
 static inline enum state health_state(struct health health, enum state verdict)
 {
@@ -35,6 +38,13 @@ static inline enum state health_state(struct health health, enum state verdict)
     if (verdict == STATE_CRITICAL) /* Ephor may act on it, but clients are served. */
         return STATE_WARNING;
     return health.serving == SERVING_PARTLY && verdict == STATE_OK ? STATE_WARNING : verdict;
+}
+
+/* The same for its history, in which only the time without any measurement is unknown. */
+static inline enum state health_recorded_state(struct health health, enum state verdict)
+{
+    bool is_measured = verdict == STATE_UNKNOWN && health_serves(health);
+    return health_state(health, is_measured ? STATE_WARNING : verdict);
 }
 
 /* Do just enough controllers see this check fail for a majority, including this one, although it

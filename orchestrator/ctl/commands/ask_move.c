@@ -294,17 +294,18 @@ static size_t count_left(const struct ctl *ctl, const json_t *status, bool tells
     return left;
 }
 
-/* `leaving` collects the services that the drain concerns. Returns how many of them run nowhere. */
-static size_t count_down(const struct ctl *ctl, const json_t *status, json_t *leaving, bool tells)
+/* `leaving` collects the services that ran during the drain. Returns how many of them run nowhere.
+ */
+static size_t count_down(const json_t *status, json_t *leaving, bool tells)
 {
     size_t down = 0;
     FOR_EACH_JSON (service, json_object_get(status, "services")) {
         const char *name = json_text(service, "name");
         bool is_active = false;
-        if (is_active_on(service, ctl->operands[0]) || is_moving(service))
-            json_object_set_new(leaving, name, json_true());
         FOR_EACH_JSON (member, json_object_get(service, "members"))
             is_active |= json_flag(member, "active");
+        if (is_active || is_moving(service))
+            json_object_set_new(leaving, name, json_true());
         if (is_active || json_object_get(leaving, name) == NULL ||
             strcmp(json_text(service, "state"), "critical") != 0)
             continue;
@@ -318,23 +319,26 @@ static size_t count_down(const struct ctl *ctl, const json_t *status, json_t *le
 static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_on)
 {
     int64_t start_ms = now_mono_ms(), still_ms = start_ms;
+    bool is_stalled = false;
     while (now_mono_ms() - start_ms < WAIT_MAX_MS) {
         json_t *status;
         size_t moving;
         int code = ctl_get_about(ctl, ctl->operands[0], &status);
         if (code != CTL_OK)
             return code;
-        size_t down = count_down(ctl, status, leaving, false);
+        size_t down = count_down(status, leaving, false);
         size_t left = count_left(ctl, status, false, &moving) + down;
-        if (moving > 0)
+        /* A start that keeps failing is tried again for ever, which is no progress. */
+        is_stalled |= down > 0 && moving == 0;
+        if (moving > 0 && !is_stalled)
             still_ms = now_mono_ms();
         /* After a failed stop, dependants start again only when new results have come. */
         bool is_over =
-            (left == 0 && moving == 0) || now_mono_ms() - still_ms > (down > 0 ? 12000 : 2000);
+            moving == 0 && (left == 0 || now_mono_ms() - still_ms > (down > 0 ? 12000 : 2000));
         print_switched_off(ctl, status, were_on);
         if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
-            count_down(ctl, status, leaving, true);
+            count_down(status, leaving, true);
         }
         json_decref(status);
         if (is_over && left == 0 && !ctl->is_json)

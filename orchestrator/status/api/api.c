@@ -9,6 +9,7 @@
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
+#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/fleet/discovered.h"
@@ -401,9 +402,16 @@ static struct about about_name(const struct core *core, const char *name)
     return about;
 }
 
+/* A drain also interrupts what only requires a service of the node. */
 static bool is_service_about(const struct core *core, const struct about *about, int32_t i)
 {
-    return i == about->service || dependency_member_on(core, i, about->node) != NONE;
+    struct tie_walk walk;
+    if (about->node == NONE || i == about->service)
+        return i == about->service;
+    tie_walk_begin(&walk, core, i, WALK_DOWN);
+    while (i != NONE && dependency_member_on(core, i, about->node) == NONE)
+        i = tie_walk_next(&walk);
+    return i != NONE;
 }
 
 static bool is_node_about(const struct core *core, const struct about *about, int32_t i)

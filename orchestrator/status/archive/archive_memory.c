@@ -98,7 +98,7 @@ static struct change look_at_vip(struct archive *archive, const struct core *cor
 
 static struct change change_of(struct health health, uint8_t verdict)
 {
-    return (struct change){.state = (uint8_t)health_state(health, (enum state)verdict),
+    return (struct change){.state = (uint8_t)health_recorded_state(health, (enum state)verdict),
                            .failing_percent = health.failing_percent};
 }
 

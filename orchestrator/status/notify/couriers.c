@@ -1,7 +1,9 @@
 #include "orchestrator/status/notify/couriers.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/status/notify/cut_off_notice.h"
+#include "orchestrator/status/notify/notice_identity.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -26,6 +28,14 @@ void courier_release(struct courier *courier)
     courier->sent_orphan = 0;
 }
 
+static uint64_t hash_settings(const Ephor__Receiver *receiver)
+{
+    ProtobufCBinaryData bytes = message_to_bytes(receiver);
+    uint64_t hash = notice_hash_more(1, bytes.data, bytes.len);
+    free(bytes.data);
+    return hash;
+}
+
 bool courier_start(struct notifier *n, struct courier *courier, const Ephor__Receiver *receiver,
                    const struct notice *notice)
 {
@@ -33,6 +43,7 @@ bool courier_start(struct notifier *n, struct courier *courier, const Ephor__Rec
         return false;
     courier->step = COURIER_SENDS;
     courier->delivery = n->deliveries;
+    courier->settings = hash_settings(receiver);
     return true;
 }
 
@@ -74,7 +85,14 @@ void couriers_match(struct notifier *n)
     uint32_t kept = 0;
     for (uint32_t i = 0; i < n->courier_count; i++) {
         struct courier *courier = &n->couriers[i];
-        bool is_needed = courier_receiver(n, courier) != NULL;
+        const Ephor__Receiver *receiver = courier_receiver(n, courier);
+        bool is_needed = receiver != NULL;
+        /* A receiver that has been corrected need not wait for its next try. */
+        if (is_needed && courier->step == COURIER_PAUSES &&
+            courier->settings != hash_settings(receiver)) {
+            courier->step = COURIER_FREE;
+            n->looked_ms = 0;
+        }
         if (is_needed)
             has_courier[courier->place] = true;
         if (is_needed || courier->step == COURIER_SENDS)

@@ -430,6 +430,8 @@ void notifier_set_secrets(struct notifier *n, Ephor__Secret *const *secrets, siz
 {
     delivery_set_secrets(n->delivery, secrets, count);
     n->policy_index = 0; /* The receivers are adopted again, because secrets may name hosts. */
+    for (uint32_t i = 0; i < n->courier_count; i++)
+        n->couriers[i].settings = 0; /* A secret may have been corrected. */
 }
 
 void notifier_set_link_key(struct notifier *n, const struct ticket_key *key)

@@ -27,6 +27,7 @@ struct courier { /* what is under way to one receiver */
     Ephor__Notification
         *told;         /* to be written down once it arrived; NULL: it is no matter of the log */
     uint32_t failures; /* in a row */
+    uint64_t settings; /* the hash of those with which it was last tried */
     bool is_probing;   /* The message only finds out whether the receiver works again. */
     int64_t probe_ms, probe_pause_ms; /* the monotonic time of the next one; the pause before it */
     uint32_t cut_off_incidents;       /* that are open, because this controller is cut off */

@@ -313,7 +313,7 @@ static void write_service(const struct view *view, const struct finding *f, stru
                           node == NULL          ? _("it has no active member (%s)")
                           : ledger_is_moving(s) ? _("it is being moved (%s)")
                                                 : _("no standby is promoted (%s)"),
-                          why);
+                          why[0] != '\0' ? why : core_service_phase(view->core, i));
         append(problem, text);
     } else if (problem->text[0] != '\0') {
         if (replication_problem(view->core, i, text) != NULL)
