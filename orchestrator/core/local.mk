@@ -118,7 +118,7 @@ CORE_SOURCES = \
 	orchestrator/core/rules/fit.c orchestrator/core/rules/fit.h \
 	orchestrator/core/rules/fence_rule.c orchestrator/core/rules/fence_rule.h \
 	orchestrator/core/rules/stop_start_request.c \
-	orchestrator/core/rules/fit_best.c \
+	orchestrator/core/rules/fit_best.c orchestrator/core/rules/fit_reports.c \
 	orchestrator/core/rules/held_restarts.c orchestrator/core/rules/held_restarts.h \
 	orchestrator/core/rules/lapses.c orchestrator/core/rules/lapses.h \
 	orchestrator/core/rules/membership.c orchestrator/core/rules/membership.h \

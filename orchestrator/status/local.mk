@@ -15,6 +15,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/actions.c orchestrator/status/actions.h \
 	orchestrator/status/agent.c orchestrator/status/agent.h \
 	orchestrator/status/api/reply.c orchestrator/status/api/reply.h \
+	orchestrator/status/api/about.c orchestrator/status/api/about.h \
 	orchestrator/status/api/api.c \
 	orchestrator/status/api/api_values.c orchestrator/status/api/api.h \
 	orchestrator/status/api/api_cluster.c \

@@ -243,20 +243,47 @@ static void add_requests(struct core *core)
         core_check(core, i)->failover = core_check(core, i)->is_request = true;
 }
 
-TEST(a_plugin_that_fails_everywhere_does_not_interrupt_a_member_that_answers)
+static void fail_plugins(void)
 {
     begin_with(add_requests);
-    bench_ask(&b, VERB_PAUSE, "", "");
-    fails(ON_N1, CAUSE_HUNG);
-    fails(ON_N2, CAUSE_HUNG);
-    bench_wait(&b, MANY_HOLD_MS);
-    bench_ask(&b, VERB_RESUME, "", "");
-    bench_wait(&b, RETURN_MS);
-    ck_assert(restarts(ON_N1) == 0 && restarts(ON_N2) == 1);
+    fails(ON_N1, CAUSE_WRONG);
+    bench_wait(&b, 2000);
+    fails(ON_N2, CAUSE_WRONG);
+    bench_wait(&b, 2000);
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+    ck_assert(restarts(ON_N2) == 1 && !leaves("n1"));
     bench_done(&b, ORDER_RESTART, "n2");
+}
+
+TEST(a_plugin_that_fails_everywhere_does_not_interrupt_a_member_that_answers)
+{
+    fail_plugins();
     passes(ON_N2);
     fails(ON_N1, CAUSE_HUNG);
     ck_assert(restarts(ON_N1) == 1 || leaves("n1"));
+}
+
+TEST(nor_does_it_keep_the_address_from_the_only_member_that_answers)
+{
+    fail_plugins();
+    bench_wait(&b, 5000);
+    ck_assert(!core_is_fit(b.core, ON_N2, NULL));
+    fails(FIRST, CAUSE_SILENT);
+    bench_reach(&b, "n1", false);
+    ck_assert(core_is_fit(b.core, ON_N2, NULL));
+}
+
+TEST(a_requested_restart_leaves_time_for_a_slow_start)
+{
+    draft.members[0][1] = 0;
+    begin();
+    bench_ask(&b, VERB_RESTART, "web", "n1");
+    bench_done(&b, ORDER_RESTART, "n1");
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_wait(&b, 25000);
+    ck_assert_uint_eq(bench_order(&b, ORDER_RESTART, "n1"), 0);
+    bench_wait(&b, 6000);
+    ck_assert_uint_ne(bench_order(&b, ORDER_RESTART, "n1"), 0);
 }
 
 TEST(a_plugin_that_cannot_run_does_not_outweigh_a_request, .rows = 2)

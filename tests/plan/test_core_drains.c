@@ -44,3 +44,28 @@ TEST(a_repeated_drain_tries_a_failed_stop_again_at_once, .rows = 2)
     bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
     expect(STOPS "stop files n1, " STARTS_ON("n2"));
 }
+
+TEST(a_failback_that_cannot_start_the_group_is_always_undone_and_seldom_repeated)
+{
+    stack_open((struct stack){.is_group = true});
+    struct service_settings *settings = service_settings(core_service(b.core, FILES));
+    settings->hold_down_ms = 60000;
+    settings->moves_window_ms = 3600000;
+    settings->moves_max = 8;
+    bench_ask(&b, VERB_FAILOVER, "files", "n2");
+    stack_carry_out();
+    failing = "start web n1, ";
+    for (int i = 0; i < 3; i++) {
+        bench_ask(&b, VERB_FAILOVER, "files", "n1");
+        stack_carry_out();
+        expect_all_on(1);
+        bench_wait(&b, 6000);
+    }
+    core_service(b.core, FILES)->failback_auto = true;
+    bench_wait(&b, 1800000);
+    expect("");
+    failing = "";
+    bench_wait(&b, 1900000);
+    stack_carry_out();
+    expect_all_on(0);
+}

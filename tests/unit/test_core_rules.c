@@ -369,7 +369,8 @@ TEST(test_rule_13_looks_again_when_a_member_may_be_tried_again)
     ck_assert_str_eq(bench_active(&b), "n2");
     ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + AVOID_ALONE_MS);
     bench_wait(&b, AVOID_MS);
-    ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + 30000);
+    ck_assert_int_eq(core_next_deadline(b.core),
+                     b.at_ms + service_settings(core_service(b.core, 0))->moves_window_ms);
 }
 
 TEST(test_rule_14_failback_manual)

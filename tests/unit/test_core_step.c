@@ -313,9 +313,10 @@ TEST(test_a_requested_restart_gets_its_grace, .rows = 2)
     ck_assert_int_eq(core_member(b.core, 0)->step, STEP_CONFIRMING);
     if (_i == 0)
         bench_say(&b, 1, 0, STATE_OK);
-    else /* The rules still have all their tries. */
+    else /* A second restart would only interrupt a slow start, so the service moves. */
         bench_wait(&b, service_settings(core_service(b.core, 0))->restart_grace_ms);
-    ck_assert_int_eq(core_member(b.core, 0)->step, _i == 0 ? STEP_IDLE : STEP_RESTARTING);
+    ck_assert_int_eq(core_member(b.core, 0)->step, STEP_IDLE);
+    ck_assert_int_eq(bench_order(&b, ORDER_STOP, "n1") != 0, _i);
 }
 
 TEST(test_a_requested_restart_starts_no_second_instance)

@@ -233,17 +233,23 @@ TEST(test_a_kept_address_has_no_lease_to_expire)
     ck_assert_str_eq(web->reason, "no quorum is left: nothing is restarted or moved");
 }
 
-TEST(test_failback_to_a_member_that_cannot_start_repeats)
+static void shorten_window(struct core *core)
+{
+    add_fence_devices(core);
+    service_settings(core_service(core, 0))->moves_window_ms = 30000;
+}
+
+TEST(test_failback_to_a_member_that_cannot_start_repeats_in_a_short_window, .rows = 2)
 {
     draft.run = RUN_ACTIVE;
     draft.nodes = 3;
     draft.members[0][2] = 3;
     draft.failback_auto = true;
-    draft.adjust = add_fence_devices;
+    draft.adjust = _i ? shorten_window : add_fence_devices;
     open_bench();
     play(n1, COMMANDS_START_FAILS);
-    ck_assert_int_eq(web->result, OUTCOME_REPEATED);
-    ck_assert_int_eq(web->setting, BLAME_FAILBACK);
+    ck_assert_int_eq(web->result == OUTCOME_REPEATED, _i);
+    ck_assert_int_eq(web->setting == BLAME_FAILBACK, _i);
 }
 
 static void replicate_synchronously(struct core *core)

@@ -776,7 +776,7 @@ static void acknowledge(const char *object)
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__ACKNOWLEDGEMENT;
     m.object = (char *)(uintptr_t)object;
-    m.author = (char *)(uintptr_t) "root";
+    m.author = (char *)(uintptr_t)"root";
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
     fact.silence_request = &m;
     play_fact(&play, &fact);

@@ -85,7 +85,7 @@ void restart_note_decision(struct core *core, int32_t member, struct effects *ef
 
 /* A member that an operator restarts may have worked all along, so its verdict proves nothing yet.
  * It gets the whole grace, lest a slow start count as a new failure. The same holds for one that
- * fails only partly. Neither restart counts as a try. */
+ * fails only partly. Neither restart counts as a try, unless the member stays down. */
 bool restart_has_old_verdict(const struct core *core, const struct member *m)
 {
     int64_t grace_ms = service_settings(core_service(core, m->service))->restart_grace_ms;
@@ -379,6 +379,10 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
         budget_refund(&more->restarts);
         more->tries -= more->tries > 0;
     }
+    /* Whoever wanted this restart, the next one has to leave time for a slow start. */
+    if (core->rules >= RULES_EVIDENCE && m->step != STEP_CLEARING && m->rule != RULE_ORDERED &&
+        m->verdict == STATE_CRITICAL && core_member_more(core, m)->tries == 0)
+        core_change_member(core, m)->tries = 1;
     bool is_reached = node_is_reached(core_node(core, m->node));
     if (m->step == STEP_RESTARTING) /* Its start may have taken place. */
         note_end_of_command(core, m, is_reached ? RESULT_DONE : RESULT_UNKNOWN);

@@ -411,6 +411,11 @@ static bool fails_back(struct look *l)
     }
     if (more->moved_ms > 0 && more->moved_ms + settings->hold_down_ms > due_ms)
         due_ms = more->moved_ms + settings->hold_down_ms;
+    /* A try where it could not start interrupts it twice, and spends moves that a failure needs. */
+    int64_t avoid_ms =
+        core_member_more(l->core, core_member(l->core, more->better))->avoid_until_ms;
+    if (avoid_ms != 0 && avoid_ms + settings->moves_window_ms > due_ms)
+        due_ms = avoid_ms + settings->moves_window_ms;
     if (due_ms <= l->core->at_ms)
         return look_want(l, more->better, _("it was fit for long enough"));
     rule_wake(l->d, due_ms);

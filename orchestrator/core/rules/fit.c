@@ -6,7 +6,6 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
@@ -20,10 +19,10 @@
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/rule_trace.h"
+#include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/tie_walk.h"
-#include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -247,6 +246,19 @@ int32_t fit_find_origin(const struct core *core, const struct service *s)
                : NONE;
 }
 
+/* A plugin that has failed on both says nothing about which is better, so the requests decide. */
+static bool answers_better(const struct core *core, const struct member *m)
+{
+    const struct service *s = core_service(core, m->service);
+    int32_t holder = s->active != NONE ? s->active : s->from;
+    if (holder == NONE || m->verdict != STATE_CRITICAL || !health_answers_clients(core, m))
+        return false;
+    const struct member *h = core_member(core, holder);
+    return h->verdict == STATE_CRITICAL && h->since_ms < m->since_ms + ALIKE_MS &&
+           m->since_ms < h->since_ms + ALIKE_MS &&
+           (lacks_holder(core, s) || !health_answers_clients(core, h));
+}
+
 /* Rule 43: an address on a member that may not work is no worse than none, but a promotion is. */
 static bool is_last_resort(const struct core *core, int32_t member)
 {
@@ -254,9 +266,12 @@ static bool is_last_resort(const struct core *core, int32_t member)
     const struct service *s = core_service(core, m->service);
     bool moves_addresses =
         s->vips != NONE || s->has_followers || dependency_head(core, m->service) != m->service;
-    return core->rules >= RULES_HEALTH && fit_is_unmeasured(core, member) && !m->was_down &&
-           !service_data(core, m->service).has_primary && !needs_result(core, member) &&
-           moves_addresses && (lacks_holder(core, s) || (m->is_known && has_worse_holder(core, m)));
+    if (core->rules < RULES_HEALTH || service_data(core, m->service).has_primary ||
+        needs_result(core, member) || !moves_addresses)
+        return false;
+    return answers_better(core, m) ||
+           (fit_is_unmeasured(core, member) && !m->was_down &&
+            (lacks_holder(core, s) || (m->is_known && has_worse_holder(core, m))));
 }
 
 /* No other member could be promoted next to it. Once it has that place, it can be stopped in order,
@@ -514,85 +529,6 @@ int64_t fit_again_ms(const struct core *core, int32_t service)
             again_ms = flap_ms;
     }
     return again_ms;
-}
-
-/* ---------------------------------------------------------------- what the nodes say */
-
-/* A flawed setup is stored with the replica, because it does not keep the member from starting.
- * Returns whether the report was about such a flaw. */
-static bool apply_setup(struct core *core, int32_t member, const struct member_ready *report,
-                        struct effects *effects)
-{
-    const struct replication *r = replication_of(core, core_member(core, member)->service);
-    char object[ID_SIZE], text[LINE_SIZE];
-    if (r == NULL || core->rules < RULES_DATA)
-        return false;
-    char *setup = replication_replica(core, r, member)->setup;
-    text_copy(text, sizeof(text), report->is_of_setup ? report->text : "");
-    if (strcmp(setup, text) == 0)
-        return report->is_of_setup;
-    memset(setup, 0, LINE_SIZE);
-    text_copy(setup, LINE_SIZE, text);
-    stale_service(core, r->service);
-    if (report->is_of_setup)
-        journal_add(effects, SEVERITY_WARNING, EVENT_READY, journal_member(core, member, object),
-                    "fails replication.verify: %s", text);
-    else if (report->text[0] == '\0')
-        journal_add(effects, SEVERITY_INFO, EVENT_READY, journal_member(core, member, object),
-                    "no longer fails replication.verify");
-    return report->is_of_setup;
-}
-
-static void apply_warning(struct core *core, int32_t member, const struct member_ready *report,
-                          struct effects *effects)
-{
-    const struct member_more *old = core_member_more(core, core_member(core, member));
-    char object[ID_SIZE], text[LINE_SIZE] = "";
-    if (core->rules < RULES_ALONE || report->warning == NULL)
-        return;
-    text_copy(text, sizeof(text), report->warning);
-    if (strcmp(old->warning, text) == 0 && old->is_hint == report->is_hint)
-        return;
-    journal_member(core, member, object);
-    if (text[0] != '\0' && !report->is_hint)
-        journal_add(effects, SEVERITY_WARNING, EVENT_READY, object, "%s", text);
-    else if (old->warning[0] != '\0' && !old->is_hint && text[0] == '\0')
-        journal_add(effects, SEVERITY_INFO, EVENT_READY, object,
-                    "the warning about its setup has ended");
-    struct member_more *more = core_change_member(core, core_member(core, member));
-    memcpy(more->warning, text, sizeof(text));
-    more->is_hint = report->is_hint;
-}
-
-/* What the actor of an earlier leader found out comes too late: who leads now asks anew. */
-void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects)
-{
-    int32_t node = core_find_node(core, f->ready.node);
-    if (f->ready.controller != core->leader || node == NONE)
-        return;
-    for (uint32_t i = 0; i < f->ready.count; i++) {
-        char object[ID_SIZE], text[TEXT_SIZE];
-        int32_t service = core_find_service(core, f->ready.members[i].service);
-        int32_t member = service == NONE ? NONE : dependency_member_on(core, service, node);
-        if (member == NONE)
-            continue;
-        if (f->ready.members[i].is_of_agent) {
-            scores_apply(core, member, &f->ready.members[i], effects);
-            continue;
-        }
-        probe_note_address(core, member, f->ready.members[i].has_address);
-        bgp_apply(core, member, f->ready.members[i].bgp, effects);
-        apply_warning(core, member, &f->ready.members[i], effects);
-        bool is_of_setup = apply_setup(core, member, &f->ready.members[i], effects);
-        text_copy(text, sizeof(text), is_of_setup ? "" : f->ready.members[i].text);
-        if (strcmp(core_member_more(core, core_member(core, member))->unready, text) == 0)
-            continue;
-        text_copy(core_change_member(core, core_member(core, member))->unready, TEXT_SIZE, text);
-        stale_service(core, service);
-        journal_add(effects, text[0] != '\0' ? SEVERITY_WARNING : SEVERITY_INFO, EVENT_READY,
-                    journal_member(core, member, object), "%s%s",
-                    text[0] != '\0' ? "not ready to take over: " : "ready to take over", text);
-    }
 }
 
 int64_t fit_waiting_end_ms(const struct core *core, const struct service *s)

@@ -132,6 +132,22 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
+/* Its clients are served, so there is time to see whether the plugin fails on the standbys, too. */
+static bool awaits_standbys(const struct core *core, int32_t member, struct rule_trace *trace,
+                            struct decision *d)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (s->active != member || s->run != RUN_EVERYWHERE || s->member_count == 1 ||
+        m->verdict != STATE_CRITICAL || core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
+        core_node_of(core, member)->verdict == STATE_CRITICAL || !health_answers_clients(core, m))
+        return false;
+    rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
+    rule_decide(d, trace, RULE_STALE, "%s answers requests: checking the other members first",
+                core_node_of(core, member)->name);
+    return true;
+}
+
 bool held_restarts_include(const struct core *core, int32_t member, struct rule_trace *trace,
                            struct decision *d)
 {
@@ -143,6 +159,7 @@ bool held_restarts_include(const struct core *core, int32_t member, struct rule_
     bool is_past = core->rules < RULES_EVIDENCE;
     if (shared != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
+               awaits_standbys(core, member, trace, d) ||
                (shared == RULE_ALIKE &&
                 (is_past ? past_holds_alike : awaits_peer)(core, member, trace, d));
     /* A dead process is started, because the dependency may only appear to be down. */

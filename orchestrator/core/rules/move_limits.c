@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/move_limits.h"
 
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/restart_pace.h"
@@ -54,6 +55,11 @@ static int64_t next_move_ms(const struct core *core, const struct service *s)
     int64_t at_ms = core->at_ms;
     if (core->rules < RULES_SAFE)
         return more->moved_ms + settings->hold_down_ms;
+    /* A service that worked before its last move has not failed "again". */
+    if (core->rules >= RULES_PLANNER &&
+        (ledger_was_moved_by(s, RULE_FAILBACK) || ledger_was_moved_by(s, RULE_OPERATOR)) &&
+        dependency_is_group_down(core, (int32_t)(s - core_service(core, 0))))
+        return at_ms;
     for (;;) {
         uint32_t used = budget_used(&more->moves, at_ms, settings->moves_window_ms);
         if (used < 2)

@@ -9,8 +9,8 @@
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/sites.h"
-#include "orchestrator/core/rules/tie_walk.h"
 #include "orchestrator/core/verdicts/election.h"
+#include "orchestrator/status/api/about.h"
 #include "orchestrator/status/api/api_roll.h"
 #include "orchestrator/status/fleet/discovered.h"
 #include "orchestrator/status/notify/silence_note.h"
@@ -380,59 +380,6 @@ static void write_schedule(struct jsonw *w, const struct feed *feed)
     jsonw_object_end(w);
 }
 
-/* Which services, nodes and checks are wanted: what has to do with all that has this name. */
-struct about {
-    const char *name; /* NULL: all are wanted */
-    int32_t service;  /* also that of the address */
-    int32_t node, check;
-};
-
-static struct about about_name(const struct core *core, const char *name)
-{
-    struct about about = {name, NONE, NONE, NONE};
-    if (name == NULL || core == NULL)
-        return about;
-    about.service = core_find_service(core, name);
-    about.node = core_find_node(core, name);
-    about.check = core_find_check(core, name);
-    for (int32_t i = 0; i < core_vip_count(core) && about.service == NONE; i++)
-        if (strcmp(core_vip(core, i)->name, name) == 0 ||
-            strcmp(core_vip(core, i)->address, name) == 0)
-            about.service = core_vip(core, i)->service;
-    return about;
-}
-
-/* A drain also interrupts what only requires a service of the node. */
-static bool is_service_about(const struct core *core, const struct about *about, int32_t i)
-{
-    struct tie_walk walk;
-    if (about->node == NONE || i == about->service)
-        return i == about->service;
-    tie_walk_begin(&walk, core, i, WALK_DOWN);
-    while (i != NONE && dependency_member_on(core, i, about->node) == NONE)
-        i = tie_walk_next(&walk);
-    return i != NONE;
-}
-
-static bool is_node_about(const struct core *core, const struct about *about, int32_t i)
-{
-    return i == about->node ||
-           (about->service != NONE && dependency_member_on(core, about->service, i) != NONE);
-}
-
-static bool is_check_about(const struct core *core, const struct about *about, int32_t i)
-{
-    const struct check *check = core_check(core, i);
-    if (i == about->check)
-        return true;
-    if (check->scope == SCOPE_NODE)
-        return is_node_about(core, about, check->target);
-    if (check->scope == SCOPE_VIP)
-        return about->service != NONE && core_vip(core, check->target)->service == about->service;
-    const struct member *member = core_member(core, check->target);
-    return member->service == about->service || member->node == about->node;
-}
-
 /* Returns false if it has to be continued. */
 static bool write_rest(const struct view *view, const struct about *about, struct api_cursor *at,
                        int64_t end_ms)
@@ -524,9 +471,9 @@ bool api_status_continue(const struct view *view, struct api_cursor *at, int64_t
     static const struct core_shape nothing = {0};
     const struct core_shape *shape = view->core == NULL ? &nothing : &view->core->shape;
     const struct list lists[] = {
-        {"services", shape->services, write_service, is_service_about, view_service_state},
-        {"nodes", shape->nodes, write_node, is_node_about, urgency_of_node},
-        {"checks", at->rows > 0 ? 0 : shape->checks, write_check, is_check_about, NULL}};
+        {"services", shape->services, write_service, about_has_service, view_service_state},
+        {"nodes", shape->nodes, write_node, about_has_node, urgency_of_node},
+        {"checks", at->rows > 0 ? 0 : shape->checks, write_check, about_has_check, NULL}};
     const struct about about = about_name(view->core, at->rows > 0 ? NULL : at->about);
     if (at->w.out == NULL) {
         jsonw_init(&at->w, out);

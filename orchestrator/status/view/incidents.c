@@ -329,14 +329,14 @@ void incidents_find(struct incidents *all, const struct view *view)
         if (!incidents_need(NULL, line))
             continue;
         struct subject of = {.name = name_of(view->core, line, name)};
+        struct clues none = {0}; /* Former services keep no clues. */
         of.service = core_find_service(view->core, of.name);
         if (is_of(line, EVENT_INCIDENT) && line->wall_ms < recorded_ms)
             recorded_ms = line->wall_ms; /* The log was replaced, or the clock was set back. */
         if (is_end_of_record(line))
             read_end_of_record(find_last(all, of), line);
-        else if (line->wall_ms >= recorded_ms) /* Former services keep no clues. */
-            read_recorded(all, view, of,
-                          of.service == NONE ? &(struct clues){0} : &clues[of.service], line);
+        else if (line->wall_ms >= recorded_ms)
+            read_recorded(all, view, of, of.service == NONE ? &none : &clues[of.service], line);
         else if (of.service != NONE)
             read_inferred(all, view->core, of, line);
     }
