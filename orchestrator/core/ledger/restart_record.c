@@ -379,7 +379,7 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
         budget_refund(&more->restarts);
         more->tries -= more->tries > 0;
     }
-    /* Whoever wanted this restart, the next one has to leave time for a slow start. */
+    /* The next restart has to leave time for a slow start, also after a requested one. */
     if (core->rules >= RULES_EVIDENCE && m->step != STEP_CLEARING && m->rule != RULE_ORDERED &&
         m->verdict == STATE_CRITICAL && core_member_more(core, m)->tries == 0)
         core_change_member(core, m)->tries = 1;

@@ -1,10 +1,10 @@
 #include "orchestrator/core/plan/reasons.h"
-#include "orchestrator/core/ledger/refuge.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/ledger/refuge.h"
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/next_step.h"
 #include "orchestrator/core/recovery/probe.h"

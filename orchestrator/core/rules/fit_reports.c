@@ -58,7 +58,7 @@ static void apply_warning(struct core *core, int32_t member, const struct member
     more->is_hint = report->is_hint;
 }
 
-/* What the actor of an earlier leader found out comes too late: who leads now asks anew. */
+/* The report of an earlier leader comes too late, because the new leader asks again. */
 void fit_apply_ready(struct core *core, const struct fact *f, struct effects *effects)
 {
     int32_t node = core_find_node(core, f->ready.node);
