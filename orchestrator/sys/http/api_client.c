@@ -11,6 +11,7 @@
 #include <string.h>
 
 enum { URL_SIZE = 2048, EVENT_MAX = 1 << 20, CONNECT_MS = 5000, HEADER_SIZE = 4096 };
+enum { LARGE_BODY_SIZE = 32 << 10 };
 
 struct call {
     const struct api_server *server;
@@ -161,6 +162,10 @@ int api_call_server(const struct api_server *server, const char *path, const cha
     curl_easy_setopt(call.curl, CURLOPT_WRITEDATA, &answer->body);
     if (body != NULL) {
         add_header(&call, "Content-Type: application/json");
+        /* ephord closes the connection when it refuses a large body. A client that is still sending
+         * then gets a broken pipe instead of the reason. */
+        if (server->product == NULL && strlen(body) > LARGE_BODY_SIZE)
+            add_header(&call, "Expect: 100-continue");
         curl_easy_setopt(call.curl, CURLOPT_POSTFIELDS, body);
     }
     CURLcode code = perform(&call);
