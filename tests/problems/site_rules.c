@@ -174,7 +174,11 @@ static void check_news(struct site *site, enum site_receiver to, const struct no
 {
     const struct fault *fault = &site->faults[0];
     const struct notice_item *item = &notice->items[0];
-    int64_t begin_ms = SITE_WALL_MS + fault->begin_s * SECOND;
+    /* A service that gets another name is placed again, which interrupts its dependants. */
+    int64_t rename_s = site->operations.rename_s;
+    int64_t begin_ms =
+        SITE_WALL_MS +
+        (rename_s != 0 && rename_s < fault->begin_s ? rename_s : fault->begin_s) * SECOND;
     bool is_new = notice->past.before == STATE_OK;
     if (item->state == STATE_CRITICAL &&
         (item->since_wall_ms < begin_ms ||
