@@ -265,6 +265,9 @@ void survey_refresh(struct core *core)
  * can be lost. */
 static bool has_lost_session(const struct core *core, int32_t node, uint32_t seat)
 {
+    /* The result of a slow check may be older than the session. */
+    if (core->rules >= RULES_EVIDENCE && core_node(core, node)->reach_by[seat - 1] == REACH_UP)
+        return false;
     for (int32_t i = survey_first_check(core, node); i != NONE; i = survey_next_check(core, i)) {
         const struct opinion *o = core_opinion(core, core_check(core, i), seat);
         if (o->is_known && was_not_run(core, o) && o->cause != CAUSE_NONE)
