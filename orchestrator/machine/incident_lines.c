@@ -56,6 +56,12 @@ static bool is_starting(const struct core *core, const struct service *s, bool w
     return !was_active && !has_failed;
 }
 
+bool incident_lines_is_first_start(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_EVIDENCE && !s->is_spread && s->from == NONE &&
+           is_starting(core, s, false);
+}
+
 static const char *explain(const struct core *core, const struct service *s, struct health health,
                            char text[LINE_SIZE])
 {

@@ -12,4 +12,7 @@
 bool incident_lines_note(const struct core *core, int32_t service,
                          const struct service_status *last, struct effects *effects);
 
+/* Is this service being placed for the first time? It has had no clients yet. */
+bool incident_lines_is_first_start(const struct core *core, const struct service *s);
+
 #endif

@@ -12,6 +12,7 @@
 #include "orchestrator/core/state/names.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/probation.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/incident_lines.h"
 #include "orchestrator/machine/machine.h"
@@ -140,6 +141,14 @@ static uint32_t find_loss_age_ms(const struct core *core, int32_t service)
     return age_ms < LOSS_AGE_MAX_MS ? (uint32_t)age_ms : 0;
 }
 
+/* Such a check may be wrong, but nothing shows that the service works either. */
+static bool fails_only_unproven_checks(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_EVIDENCE && s->active != NONE &&
+           probation_find_failing(core, core_member(core, s->active)->checks) != NONE &&
+           !health_has_passing_check(core, core_member(core, s->active));
+}
+
 static struct service_status status_of(const struct machine *machine, int32_t service,
                                        int64_t wall_ms)
 {
@@ -149,6 +158,10 @@ static struct service_status status_of(const struct machine *machine, int32_t se
     int32_t node = s->active == NONE ? NONE : core_member(core, s->active)->node;
     if (stop_request_excuses(core, s)) /* This time is neither uptime nor an outage. */
         return (struct service_status){.node = node, .state = STATE_CRITICAL, .is_planned = true};
+    bool is_first_start =
+        !machine->timeline.statuses[service].has_incident && incident_lines_is_first_start(core, s);
+    if (health_serves(health) ? fails_only_unproven_checks(core, s) : is_first_start)
+        return (struct service_status){.node = node, .state = STATE_UNKNOWN};
     if (leaves_lost_node(core, s))
         health = (struct health){.serving = SERVING_NO, .check = NONE};
     bool matters = health.serving == SERVING_NO || health.serving == SERVING_PARTLY ||
@@ -186,6 +199,8 @@ static void note_service(struct machine *machine, uint64_t index, int32_t servic
     before.is_planned &= !now.is_planned; /* Incidents only need to know when that ends. */
     if (effects != NULL && machine->core->rules >= RULES_HEALTH)
         last->has_incident = incident_lines_note(machine->core, service, &before, effects);
+    if (last->has_incident != before.has_incident)
+        now = status_of(machine, service, wall_ms);
     now.has_incident = last->has_incident;
     if (now.node == last->node && now.state == last->state && now.is_planned == last->is_planned &&
         now.failing_percent == last->failing_percent)
@@ -484,10 +499,13 @@ void timeline_restore(struct machine *machine, const Ephor__Timeline *message)
     t->wall_ms = is_valid ? message->wall_ms : machine->core->wall_ms;
     t->complete_from_wall_ms = is_valid ? message->complete_from_wall_ms : t->wall_ms;
     t->statuses = new_statuses(machine->core);
-    for (int32_t i = 0; i < core_service_count(machine->core); i++)
-        t->statuses[i] = status_of(machine, i, t->wall_ms);
     t->incidents_from_wall_ms = is_valid ? message->incidents_from_wall_ms : 0;
     for (size_t i = 0; is_valid && i < message->n_open_incidents; i++)
         if (message->open_incidents[i] < machine->core->shape.services)
             t->statuses[message->open_incidents[i]].has_incident = true;
+    for (int32_t i = 0; i < core_service_count(machine->core); i++) {
+        bool has_incident = t->statuses[i].has_incident;
+        t->statuses[i] = status_of(machine, i, t->wall_ms);
+        t->statuses[i].has_incident = has_incident;
+    }
 }

@@ -100,7 +100,7 @@ static void elect(uint32_t seat, int64_t led_until_ms)
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Leader leader = EPHOR__LEADER__INIT;
     leader.controller = 1;
-    leader.name = (char *)(uintptr_t)"c1";
+    leader.name = (char *)(uintptr_t) "c1";
     fact.body_case = EPHOR__FACT__BODY_LEADER;
     fact.leader = &leader;
     play.elections++;
@@ -135,7 +135,7 @@ static void plan(const char *object, int64_t in_ms, int64_t for_ms)
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__DOWNTIME;
     m.object = (char *)(uintptr_t)object;
-    m.author = m.reason = (char *)(uintptr_t)"root";
+    m.author = m.reason = (char *)(uintptr_t) "root";
     m.from_wall_ms = now_ms() + in_ms;
     m.for_ms = for_ms;
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
@@ -353,6 +353,26 @@ TEST(a_blip_counts_if_most_controllers_have_seen_it)
     assert_everywhere("web", (struct expected){.down_ms = 2000, .outages = 1});
 }
 
+TEST(missing_results_do_not_divide_an_outage)
+{
+    play_request(&play, EPHOR__VERB__PAUSE, "", "");
+    judge(WEB_ON_N1, STATE_CRITICAL);
+    pass(10000);
+    judge(WEB_ON_N1, STATE_UNKNOWN);
+    pass(2000);
+    judge(WEB_ON_N1, STATE_CRITICAL);
+    pass(10000);
+    assert_everywhere("web", (struct expected){.down_ms = 20000, .unknown_ms = 2000, .outages = 1});
+}
+
+TEST(a_failing_check_that_has_never_passed_shows_no_uptime)
+{
+    core_check(play.feed.machine.core, WEB_ON_N1)->probation = PROBATION_CHANGED;
+    judge(WEB_ON_N1, STATE_CRITICAL);
+    pass(10000);
+    assert_everywhere("web", (struct expected){.unknown_ms = 10000});
+}
+
 TEST(an_expiring_certificate_is_no_outage)
 {
     Ephor__OpinionChange change = EPHOR__OPINION_CHANGE__INIT;
@@ -512,8 +532,8 @@ static void open_alone(void)
 {
     static Ephor__Policy policy;
     static Ephor__Receiver *receivers[] = {&chat};
-    static char *argv[] = {(char *)(uintptr_t)"/bin/true"};
-    chat.name = (char *)(uintptr_t)"chat";
+    static char *argv[] = {(char *)(uintptr_t) "/bin/true"};
+    chat.name = (char *)(uintptr_t) "chat";
     chat.kind = EPHOR__RECEIVER_KIND__COMMAND;
     chat.command = argv;
     chat.n_command = 1;
@@ -540,6 +560,23 @@ static void work(void)
 {
     while (play_outcome(&play, RESULT_DONE))
         continue;
+}
+
+TEST(the_first_start_is_no_outage, ALONE)
+{
+    const struct timeline *timeline = &play.feed.machine.timeline;
+    feed_close(&play.feed);
+    play_open(&play);
+    play.feed.machine.core->rules = core_rules_max;
+    play_reach(&play, "n1", true, "");
+    play_reach(&play, "n2", true, "");
+    for (uint32_t check = 0; check <= WEB_IP; check++)
+        play_opinion(&play, check, STATE_OK, "fine");
+    while (play_outcome(&play, RESULT_DONE))
+        continue;
+    ck_assert_int_eq(timeline->statuses[0].state, STATE_OK);
+    for (uint32_t i = 0; i < timeline->count; i++)
+        ck_assert_int_ne(timeline->events[i].state, STATE_CRITICAL);
 }
 
 TEST(leaving_a_lost_node_is_an_outage, ALONE)

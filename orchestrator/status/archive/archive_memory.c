@@ -2,7 +2,6 @@
 #include "orchestrator/status/archive/archive_memory.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/health.h"
@@ -113,10 +112,8 @@ static struct change look_at(struct archive *archive, const struct machine *mach
         c = look_at_vip(archive, core, object.vip = i);
     } else if (kind == ARCHIVE_SERVICE) {
         const struct service *s = core_service(core, object.service = i);
-        if (stop_request_excuses(core, s))
-            c.state = STATE_CRITICAL;
-        else
-            c = change_of(health_of_service(core, i), s->verdict);
+        c.state = machine->timeline.statuses[i].state;
+        c.failing_percent = machine->timeline.statuses[i].failing_percent;
         c.holder =
             s->active == NONE ? 0 : holder_of(archive, core, core_member(core, s->active)->node);
     } else if (kind == ARCHIVE_NODE) {

@@ -16,6 +16,8 @@ struct counter { /* walks through the changes of one object */
     int64_t outage_ms; /* of the one that lasts; what was planned does not count */
 };
 
+enum { RESULTS_GAP_MS = 60000 };
+
 static void list_outage(const struct counter *c, bool is_new, int64_t until_ms)
 {
     c->list->outage_count += is_new;
@@ -29,7 +31,9 @@ static void count_until(struct counter *c, int64_t until_ms)
     int64_t lasted_ms = query_watched(c->q, c->kind, c->at_ms, until_ms);
     shares_add(&t->shares, &c->change, lasted_ms);
     if (c->change.state != STATE_CRITICAL) {
-        c->outage_ms = lasted_ms > 0 ? 0 : c->outage_ms;
+        /* Results are missing for a moment after a restart, which does not end an outage. */
+        bool is_gap = c->change.state == STATE_UNKNOWN && lasted_ms < RESULTS_GAP_MS;
+        c->outage_ms = lasted_ms > 0 && !is_gap ? 0 : c->outage_ms;
     } else if (!c->change.is_planned && lasted_ms > 0) {
         bool is_new = c->outage_ms == 0;
         t->outages += is_new;
