@@ -7,6 +7,7 @@
 #           exit N          how it ended (or how the same order ended before: never done twice)
 #           unknown         the same order was begun before and its end is not known
 #           expired         only for "arm": the role has expired here, and has to be ended first
+#           starting TEXT   only for "spare": the previous command has left this process, so nothing was done
 #           late            too late by this node's clock, nothing was done
 #           refused TEXT    nothing was done
 #           outranked EPOCH TEXT   likewise: who leads now has a later epoch
@@ -15,6 +16,7 @@
 # of its own, so it is not remembered.
 # "arm MARKER PORT,...|- GRACE_MS WATCHDOG|-" does not run the command, but leaves it to the warden, for the end of
 # MARKER's lease. "ends" marks a stop or demote: if it succeeds, the role ends. See role.sh.
+# "spare SECONDS" marks a restart of a service that has not worked since the previous command, if that is so recent.
 # The arguments "ocf:PROVIDER:TYPE" and ACTION are those of an OCF resource agent, which gets the
 # parameters in its environment; its "restart" is stop and start, and its "restart-promoted" demote, both
 # of these, and promote. "systemd:UNIT" and ACTION do the same for a unit, without parameters.
@@ -64,15 +66,40 @@ run_order() { # WORD...
     fi
     run_limited "$timeout" "$@"
 }
+# A daemon inherits EPHOR_SERVICE. One that systemd or Docker has started is in a control group that the command names.
+belongs_to_service() { # PID WORD...
+    folder=/proc/$1
+    shift
+    tr '\0' '\n' <"$folder/environ" | grep -qxF "EPHOR_SERVICE=$key" && return
+    for word in $(set -f; printf '%s\n' $* | sed 's|.*[/:]||; s|\.service$||' | grep -x '[0-9A-Za-z@._-][0-9A-Za-z@._-]*'); do
+        grep -q -e "/$word\.service" -e "/$word[-/][0-9a-f]\{64\}" "$folder/cgroup" && return
+    done
+    return 1
+}
+# Older processes are leftovers, and younger ones come from a service manager that keeps trying.
+find_starting() { # WORD... -> $starting
+    recall "order.$key@begin"; began=${found:-0}
+    recall "order.$key@end"; ended=${found:-0}
+    [ "$began" -gt 0 ] && [ $((uptime - ended)) -lt $((settings * 100)) ] || return 1
+    for row in $(grep -H '' /proc/[0-9]*/stat |
+        sed -n 's|^/proc/\([0-9]*\)/stat:.*) [RSD]\( [^ )]*\)\{18\} \([0-9]*\) [^)]*$|\1:\3|p'); do
+        [ "${row#*:}" -ge "$began" ] && [ "${row#*:}" -le $((ended + 100)) ] || continue
+        belongs_to_service "${row%:*}" "$@" && read -r starting <"/proc/${row%:*}/comm" || continue
+        [ "$starting" != timeout ] || continue # That of BusyBox outlasts its command for a moment.
+        starting="process ${row%:*} ($starting)"
+        return 0
+    done
+    return 1
+} 2>/dev/null
 find_memory || { say "refused $why"; exit 1; }
 read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
 now; ready=$uptime
 say "ready $uptime $boot $epoch,roles cluster"
-# shellcheck disable=SC2034 # role.sh reads the settings.
 read -r e b until order key timeout argc paramc cluster kind settings || exit 1
 paramc=${paramc:-0}
 case $e$until$order$timeout$argc$paramc in ''|*[!0-9]*) say "refused malformed numbers"; exit 1 ;; esac
+case $kind:$settings in spare: | spare:*[!0-9]*) say "refused malformed numbers"; exit 1 ;; esac
 case $key in ''|*[!0-9A-Za-z._-]*) say "refused malformed key"; exit 1 ;; esac
 set --
 n=0
@@ -126,6 +153,7 @@ if [ "$last" -eq "$order" ] && [ "$kind" != repair ]; then
 fi
 now
 [ "$uptime" -lt "$until" ] || { say "late"; exit 1; }
+[ "$kind" != spare ] || ! find_starting "$@" || { say "starting $starting"; exit 0; }
 if [ "$kind" != arm ]; then
     remember "order.$key@kind" "$kind" # The warden repeats its stop after an order that may start the service.
     [ "$kind" = ends ] || ! has_expired ||
@@ -186,9 +214,12 @@ mkfifo "$pipe" || { say "refused cannot make $pipe"; exit 1; }
 ) <"$pipe" &
 reader=$!
 umask 022 # a service keeps it, and others have to read its files
+remember "order.$key@begin" "$uptime"
+export EPHOR_SERVICE="$key"
 run_order "$@" </dev/null >"$pipe" 2>&1 9>&-
 status=$?
 umask 077
+unset EPHOR_SERVICE
 [ -z "$limit_left" ] || note_survivors
 now; remember "order.$key@end" "$uptime"
 n=0

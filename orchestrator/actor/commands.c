@@ -88,6 +88,8 @@ static void add_kind(const struct pending_order *pending, struct buf *line)
         buf_text(line, " repair");
     } else if (is_end(pending) && pending->ready.knows_roles) {
         buf_text(line, " ends");
+    } else if (pending->order->spares_s > 0 && pending->ready.knows_roles) {
+        buf_format(line, " spare %u", pending->order->spares_s);
     } else if (pending->kind == EPHOR__ORDER_KIND__ARM) {
         buf_format(line, " arm %.*s %s", (int)strcspn(pending->address, "@"), pending->address,
                    role->n_ports == 0 ? "-" : "");
@@ -212,6 +214,14 @@ static void read_exit(struct pending_order *pending, const char *text)
                 is_declined ? EPHOR__RESULT__RESULT_DECLINED : EPHOR__RESULT__RESULT_FAILED, whole);
 }
 
+static void read_starting(struct pending_order *pending, const char *process)
+{
+    char name[TEXT_SIZE / 2], text[TEXT_SIZE];
+    mask_sanitize(name, sizeof(name), process, strlen(process));
+    text_format(text, sizeof(text), "%s is still starting", name);
+    end_undone(pending, EPHOR__RESULT__RESULT_DECLINED, text);
+}
+
 static void on_line(void *data, const char *line)
 {
     struct pending_order *pending = data;
@@ -227,6 +237,8 @@ static void on_line(void *data, const char *line)
         read_exit(pending, copy + 5);
     else if (strcmp(copy, "expired") == 0)
         end_command(pending, EPHOR__RESULT__RESULT_DECLINED, "the role has expired there");
+    else if (text_starts_with(copy, "starting "))
+        read_starting(pending, copy + 9);
     else if (strcmp(copy, "late") == 0)
         end_undone(pending, EPHOR__RESULT__RESULT_TOO_LATE, "");
     else if (strcmp(copy, "unknown") == 0)

@@ -339,6 +339,7 @@ struct member_instance {    /* What else the ledger knows of the instance on a m
     int64_t restarted_ms;   /* The command of its newest restart has ended then. */
     bool is_restart_failed; /* That command has reported a failure. */
     bool is_restart_lost;   /* Or Ephor has lost its node then, and it may have gone on. */
+    bool is_starting;       /* Or its node has declined it, because an earlier start goes on. */
     uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
     bool owes_halt;         /* What it requires was stopped, but it could not be. */
@@ -398,6 +399,7 @@ struct service {
     /* scratch */
     bool is_tied;        /* It has ties, or others have some with it. */
     bool is_needed : 1;  /* Its failure holds the restarts of others. */
+    bool inhibits : 1;   /* Others are `inhibited_by` it. */
     bool has_followers;  /* Others are `together` with it. */
     bool has_users : 1;  /* Others require it. */
     bool is_apart : 1;   /* It is `apart` from another one. */

@@ -1039,6 +1039,36 @@ def test_an_order_is_done_once(shell):
     claim(seen == "x\n", f"it was done {len(seen.split())} times")
 
 
+def test_a_start_that_goes_on_is_spared(shell):
+    def restart(number, kind, seconds=600, key="web"):
+        command = f"setsid sleep {seconds} >/dev/null 2>&1 & echo $!; until grep -qs sleep /proc/$!/comm; do [ -e /proc/$! ] || break; done"
+        return order(shell, 1, number, "sh", "-c", command, cluster=f"aa11 {kind}", key=key)
+    pids = []
+    try:
+        pids.append(int(restart(10, "spare 300")[0][2:]))
+        lines = restart(11, "spare 300")
+        claim(lines == [f"starting process {pids[0]} (sleep)"], f"the start was interrupted: {lines}")
+        pids.append(int(restart(12, "")[0][2:]))
+        pids.append(int(restart(13, "spare 0")[0][2:]))
+        pids.append(int(restart(10, "spare 300", key="mail")[0][2:]))
+        os.kill(pids[2], signal.SIGKILL)
+        # The leftovers of earlier starts and the other service remain.
+        wait_for("the process has ended", lambda: not is_running(pids[2]))
+        lines = order(shell, 1, 14, "true", cluster="aa11 spare 300")
+        claim(lines == ["exit 0"], f"a start that has ended was spared: {lines}")
+    finally:
+        for pid in filter(is_running, pids):
+            os.kill(pid, signal.SIGKILL)
+
+
+def is_running(pid):
+    try:
+        with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+            return ") Z " not in file.read()
+    except OSError:
+        return False
+
+
 def test_a_command_knows_that_its_order_overlaps_the_previous_one(shell):
     show = ("sh", "-c", "echo ${EPHOR_ORDER_OVERLAPS:-no}")
     delayed = Program(shell, "order.sh")

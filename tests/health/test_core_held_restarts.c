@@ -443,6 +443,26 @@ TEST(test_rule_41_a_failed_dependency_holds_restarts_and_moves, .rows = 4)
     ck_assert_uint_eq(restarts(ON_N1), 1);
 }
 
+static void inhibit_web(struct core *core)
+{
+    core_change_service(core, core_service(core, 0))->ties[0] =
+        (struct tie){DEPENDENCY_INHIBITED_BY, 1};
+}
+
+TEST(rule_21_does_not_hold_a_backend_for_the_services_that_it_inhibits)
+{
+    draft.nodes = 3;
+    draft.services = 2;
+    draft.members[1][0] = 3;
+    draft.adjust = inhibit_web;
+    begin();
+    fails(ON_N1, CAUSE_WRONG);
+    fails(ON_N2, CAUSE_WRONG);
+    fails(DATABASE, CAUSE_REFUSED);
+    ck_assert(b.core->is_many_held);
+    ck_assert_uint_eq(restarts(DATABASE), 1);
+}
+
 TEST(dependencies_are_checked_first_unless_the_member_has_crashed, .rows = 3)
 {
     enum { CRASH, OWN_ERROR, BACKEND };

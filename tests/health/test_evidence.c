@@ -1,5 +1,6 @@
 /* Which failures skip the wait for retries, and which checks say that something is down. */
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/verdict.h"
 #include "tests/health/restraint.h"
 
 SUITE(.setup = draw_up, .teardown = end);
@@ -70,6 +71,65 @@ TEST(clients_do_not_wait_for_a_slow_start, .rows = CASES)
     ck_assert_int_eq(leaves("n1"), _i == BY_DEFAULT);
     bench_wait(&b, 20000);
     ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+static uint16_t spared_s(void)
+{
+    struct bench_orders orders = bench_orders(&b);
+    for (uint32_t i = 0; i < orders.count; i++)
+        if (orders.list[i].kind == ORDER_RESTART)
+            return orders.list[i].spares_s;
+    ck_abort_msg("no restart is ordered");
+}
+
+TEST(only_a_restart_after_a_start_that_does_not_listen_may_be_declined, .rows = 2)
+{
+    enum cause cause = _i ? CAUSE_REFUSED : CAUSE_WRONG;
+    draft.members[0][1] = 0;
+    begin();
+    fails(ON_N1, cause);
+    ck_assert_uint_eq(spared_s(), 0);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 30000);
+    fails(ON_N1, cause);
+    ck_assert_uint_eq(spared_s(), _i ? 300 : 0);
+}
+
+TEST(a_declined_restart_costs_no_budget_and_is_repeated)
+{
+    draft.members[0][1] = 0;
+    begin();
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    for (int i = 0; i < 5; i++) {
+        bench_wait(&b, 29000);
+        ck_assert_uint_eq(bench_order(&b, ORDER_RESTART, "n1"), 0);
+        bench_wait(&b, 1000);
+        bench_end(&b, ORDER_RESTART, "n1", RESULT_DECLINED);
+        ck_assert_uint_eq(restarts(ON_N1), 1);
+        ck_assert(is_explained(RULE_RESTART_FIRST, "still starting"));
+    }
+    passes(ON_N1);
+    bench_wait(&b, 2000);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(spared_s(), 0);
+}
+
+TEST(a_start_that_goes_on_is_not_given_up_for_another_start)
+{
+    draft.run = RUN_ACTIVE;
+    begin();
+    service_settings(core_service(b.core, 0))->restart_tries = 2;
+    fails(ON_N2, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, service_settings(core_service(b.core, 0))->restart_grace_ms);
+    for (int i = 0; i < 3; i++) {
+        bench_end(&b, ORDER_RESTART, "n1", RESULT_DECLINED);
+        bench_wait(&b, 29000);
+        ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
+        bench_wait(&b, 1000);
+    }
 }
 
 static void allow_long_restarts(struct core *core)
@@ -271,6 +331,42 @@ TEST(nor_does_it_keep_the_address_from_the_only_member_that_answers)
     fails(FIRST, CAUSE_SILENT);
     bench_reach(&b, "n1", false);
     ck_assert(core_is_fit(b.core, ON_N2, NULL));
+}
+
+TEST(a_member_that_answers_gets_a_single_restart_for_its_plugin)
+{
+    begin_with(add_requests);
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n2");
+    fails(ON_N1, CAUSE_WRONG);
+    bench_wait(&b, 3000);
+    bench_done(&b, ORDER_RESTART, "n1");
+    for (int i = 0; i < 10; i++) {
+        bench_wait(&b, 30000);
+        fails(ON_N1, CAUSE_WRONG);
+        ck_assert_uint_eq(bench_order(&b, ORDER_RESTART, "n1"), 0);
+    }
+    fails(FIRST, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_ne(bench_order(&b, ORDER_RESTART, "n1"), 0);
+}
+
+static void add_plugins_of_nodes(struct core *core)
+{
+    add_backups(core);
+    for (int32_t node = N1; node <= N2; node++)
+        core_check(core, FIRST + node)->is_opaque = core_check(core, ON_N1 + node)->is_request =
+            true;
+}
+
+TEST(the_other_node_is_checked_before_a_plugin_moves_a_working_service, .rows = 2)
+{
+    begin_with(add_plugins_of_nodes);
+    fails(FIRST, CAUSE_WRONG);
+    ck_assert(!leaves("n1") && verdict_is_outdated(b.core, SECOND));
+    if (_i)
+        fails(SECOND, CAUSE_WRONG);
+    bench_wait(&b, 3000);
+    ck_assert_int_eq(leaves("n1"), !_i);
 }
 
 TEST(a_requested_restart_leaves_time_for_a_slow_start)

@@ -57,6 +57,7 @@ REPAIRS = [
     *both_ways(with_standby("crash-loop", repeat(lambda w: w.crash("n1"), 20), 100)),
     without_standby(with_standby("wedged-40", lambda w: w.wedge("n1", errors=0.4), 90)),
     *both_ways(with_standby("slow-start", lambda w: w.crash("n1"), 45)._replace(start_s=0, warm_up_s=20)),
+    without_standby(with_standby("start-of-80s", lambda w: w.crash("n1"), 100)._replace(start_s=0, warm_up_s=80)),
     with_standby("broken-standby", wedge_after_standby, 45),
     *both_ways(with_standby("hang", lambda w: w.wedge("n1", delay=60), 30)),
     with_standby("shared-errors", impair_all(errors=0.25), 90, Goal.RESTRAINT),

@@ -347,6 +347,14 @@ static void note_end_of_command(struct core *core, struct member *m, enum order_
     instance->restarted_ms = core->at_ms;
     instance->is_restart_failed = result != RESULT_DONE && result != RESULT_UNKNOWN;
     instance->is_restart_lost = result == RESULT_UNKNOWN;
+    instance->is_starting = false;
+}
+
+static void refund_restart(struct core *core, struct member *m)
+{
+    struct member_more *more = core_change_member(core, m);
+    budget_refund(&more->restarts);
+    more->tries -= more->tries > 0;
 }
 
 static void want_restart(struct core *core, const struct decision *d, struct effects *effects)
@@ -374,11 +382,8 @@ static void end_restart(struct core *core, const struct plan_step *step, struct 
     const struct decision *d = &step->decision;
     struct member *m = core_member(core, d->target);
     char name[ID_SIZE];
-    if (m->step == STEP_CLEARING && m->rule == RULE_RESTART_FIRST) { /* It has not taken place. */
-        struct member_more *more = core_change_member(core, m);
-        budget_refund(&more->restarts);
-        more->tries -= more->tries > 0;
-    }
+    if (m->step == STEP_CLEARING && m->rule == RULE_RESTART_FIRST) /* It has not taken place. */
+        refund_restart(core, m);
     /* The next restart has to leave time for a slow start, also after a requested one. */
     if (core->rules >= RULES_EVIDENCE && m->step != STEP_CLEARING && m->rule != RULE_ORDERED &&
         m->verdict == STATE_CRITICAL && core_member_more(core, m)->tries == 0)
@@ -466,7 +471,12 @@ void restart_take_outcome(struct core *core, int32_t member, const struct fact *
                          is_relied_on(core_service(core, m->service));
     /* A command that has used up its time may have left a slow start behind. */
     bool has_timed_out = core->at_ms >= m->wake_ms - ORDER_SLACK_MS;
-    note_end_of_command(core, m, has_timed_out ? RESULT_DONE : result);
+    bool is_starting = result == RESULT_DECLINED && f->outcome.kind == ORDER_RESTART;
+    note_end_of_command(core, m, has_timed_out || is_starting ? RESULT_DONE : result);
+    if (is_starting) {
+        core_change_member(core, m)->instance.is_starting = true;
+        refund_restart(core, m);
+    }
     if (result != RESULT_DONE && result != RESULT_UNKNOWN && !needs_results) {
         restart_set_step(core, m, STEP_IDLE, 0);
         m->rule = RULE_NONE;

@@ -19,6 +19,7 @@ struct order {
     bool serves;         /* RELEASE: clients are still served on that node */
     bool is_superseded;  /* REJOIN: it must not begin any more */
     uint8_t task;        /* CUTOVER: enum cutover_task */
+    uint16_t spares_s;   /* RESTART: it is declined while a start of up to this age goes on */
     int32_t heir;        /* RELEASE: the node that gets it then and can guard it; NONE: not known */
     int64_t deadline_ms; /* core time; of all but HOLD and RELEASE */
 };

@@ -9,6 +9,7 @@
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/state/stale.h"
 
 /* On a node that is being switched off nothing new begins, and on one that is off nothing until it
@@ -115,6 +116,8 @@ static void emit_command(const struct core *core, const struct ledger_command *c
     case COMMAND_RESTART:
         order.kind =
             ledger_instance_of(core, command->member)->is_halted ? ORDER_START : ORDER_RESTART;
+        if (order.kind == ORDER_RESTART && restart_pace_may_spare(core, command->member))
+            order.spares_s = LONGEST_START_MS / 1000;
         break;
     case COMMAND_HALT:
         order.kind = ORDER_STOP;

@@ -240,13 +240,23 @@ static bool requires_group(const struct core *core, int32_t service, int32_t hea
     return i != NONE;
 }
 
+static bool is_inhibited(const struct core *core, int32_t service)
+{
+    int32_t i = NONE;
+    while ((i = dependency_next(core, service, DEPENDENCY_INHIBITED_BY, i)) != NONE &&
+           core_service(core, i)->verdict != STATE_CRITICAL)
+        continue;
+    return i != NONE;
+}
+
 static bool has_other_failure(const struct core *core, const struct node *node, int32_t head)
 {
     int64_t from_ms = core->many_until_ms - MANY_HOLD_MS - MANY_WINDOW_MS;
     for (int32_t i = node->members; i != NONE && node_is_reached(node);
          i = core_member(core, i)->next_on_node) {
         if (common_cause_fall_ms(core, i) > from_ms &&
-            !requires_group(core, core_member(core, i)->service, head))
+            !requires_group(core, core_member(core, i)->service, head) &&
+            !is_inhibited(core, core_member(core, i)->service))
             return true;
     }
     return !node_is_reached(node) && node->failed_ms > from_ms;
@@ -255,7 +265,8 @@ static bool has_other_failure(const struct core *core, const struct node *node, 
 bool common_cause_is_service(const struct core *core, int32_t service)
 {
     uint32_t count = 0;
-    if (core->rules < RULES_PLANNER || service == NONE || !core_service(core, service)->is_tied)
+    if (core->rules < RULES_PLANNER || service == NONE ||
+        !(core_service(core, service)->is_tied || core_service(core, service)->inhibits))
         return false;
     for (int32_t i = 0; (i = core_next_busy_node(core, i)) != NONE; i++)
         count += has_other_failure(core, core_node(core, i), dependency_head(core, service));

@@ -86,6 +86,10 @@ static const char *find_limit(const struct core *core, const struct rule_trace *
     bool is_replaceable = has_elsewhere(core, member, d);
     if (is_replaceable && tries_max == 0)
         return _("restart_tries is 0");
+    uint32_t tries = core_member_more(core, m)->tries;
+    if (tries > 0 && tries >= tries_max && core_is_active(core, member) &&
+        health_answers_clients(core, m))
+        return _("it answers requests, and a restart has not helped");
     /* Its stop would first wait for it, with systemd for up to 90 s. If the addresses have not left
      * after a moment, something holds them. */
     if (shared_cause_is_hanging(core, member) && decide_may_hand_over(core, member) &&

@@ -7,6 +7,7 @@
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/verdicts/health.h"
+#include "orchestrator/core/verdicts/tally.h"
 #include "orchestrator/core/verdicts/verdict.h"
 
 /* The checks of a dependency that has crashed fail within this time, with the default timing. */
@@ -90,9 +91,48 @@ static bool has_dependency(const struct core *core, int32_t service)
     return false;
 }
 
+/* Its clients are served, so there is time to see whether the plugin fails on the others, too. */
+static bool needs_comparison(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const struct node *node = core_node(core, m->node);
+    if (s->active != member || s->member_count == 1 || m->verdict != STATE_CRITICAL ||
+        !health_answers_clients(core, m))
+        return false;
+    return node->verdict == STATE_CRITICAL
+               ? core_check(core, tally_worst(core, node->checks))->is_opaque &&
+                     node_is_reached(node)
+               : s->run == RUN_EVERYWHERE;
+}
+
+static bool asks_standbys(const struct core *core, const struct service *s)
+{
+    return s->active != NONE && core_member(core, s->active)->since_ms == core->at_ms &&
+           needs_comparison(core, s->active);
+}
+
+static void ask_standbys(const struct core *core, const struct service *s, struct effects *effects)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        if (i == s->active || effects->touched_count >= EFFECTS_MAX / 2)
+            continue;
+        verdict_ask(core, core_member(core, i)->checks, effects);
+        verdict_ask(core, core_node_of(core, i)->checks, effects);
+    }
+}
+
+static bool is_asked_as_standby(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    return s->active != member && asks_standbys(core, s);
+}
+
 void held_restarts_ask(const struct core *core, int32_t service, struct effects *effects)
 {
     const struct tie *ties = core_service_more(core, core_service(core, service))->ties;
+    if (asks_standbys(core, core_service(core, service)))
+        ask_standbys(core, core_service(core, service), effects);
     for (int t = 0; t < DEPENDENCIES_MAX && ties[t].kind != DEPENDENCY_NONE; t++) {
         const struct service *s = core_service(core, ties[t].other);
         if (!asks(core, service, ties[t]))
@@ -105,8 +145,16 @@ void held_restarts_ask(const struct core *core, int32_t service, struct effects 
 
 bool held_restarts_is_asked(const struct core *core, const struct check *check)
 {
-    if (check->scope != SCOPE_MEMBER || check_vote(check) == STATE_CRITICAL)
+    if (check_vote(check) == STATE_CRITICAL)
         return false;
+    int32_t member = check->scope == SCOPE_NODE ? core_node(core, check->target)->members : NONE;
+    for (; member != NONE; member = core_member(core, member)->next_on_node)
+        if (is_asked_as_standby(core, member))
+            return true;
+    if (check->scope != SCOPE_MEMBER)
+        return false;
+    if (is_asked_as_standby(core, check->target))
+        return true;
     int32_t service = core_member(core, check->target)->service;
     const struct service *s = core_service(core, service);
     for (int32_t i = 0; (s->is_needed || s->is_tied) && i < core_service_count(core); i++) {
@@ -132,15 +180,11 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
-/* Its clients are served, so there is time to see whether the plugin fails on the standbys, too. */
 static bool awaits_standbys(const struct core *core, int32_t member, struct rule_trace *trace,
                             struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
-    if (s->active != member || s->run != RUN_EVERYWHERE || s->member_count == 1 ||
-        m->verdict != STATE_CRITICAL || core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
-        core_node_of(core, member)->verdict == STATE_CRITICAL || !health_answers_clients(core, m))
+    if (core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS || !needs_comparison(core, member))
         return false;
     rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
     rule_decide(d, trace, RULE_STALE, "%s answers requests: checking the other members first",
@@ -153,13 +197,14 @@ bool held_restarts_include(const struct core *core, int32_t member, struct rule_
 {
     const struct member *m = core_member(core, member);
     enum rule shared = shared_cause_of(core, m);
+    if (shared != RULE_DEPENDENCY && awaits_standbys(core, member, trace, d))
+        return true;
     /* A move to a member that is stopped is a restart in another place. */
     if (core_service(core, m->service)->run != RUN_ACTIVE && !decide_can_restart(core, member))
         return false;
     bool is_past = core->rules < RULES_EVIDENCE;
     if (shared != RULE_DEPENDENCY)
         return awaits_dependencies(core, member, trace, d) ||
-               awaits_standbys(core, member, trace, d) ||
                (shared == RULE_ALIKE &&
                 (is_past ? past_holds_alike : awaits_peer)(core, member, trace, d));
     /* A dead process is started, because the dependency may only appear to be down. */

@@ -4,7 +4,8 @@
 
 #include "orchestrator/core/rules/rule_trace.h"
 
-/* When a member begins to answer wrongly or to hang, the checks of its dependencies run at once. */
+/* When a member begins to answer wrongly or to hang, the checks of its dependencies run at once.
+ * So do those of the standbys, when only a plugin speaks against the active member. */
 void held_restarts_ask(const struct core *core, int32_t service, struct effects *effects);
 bool held_restarts_is_asked(const struct core *core, const struct check *check);
 

@@ -7,7 +7,7 @@
 #include "orchestrator/core/rules/shared_cause.h"
 
 enum { FIRST_PAUSE_MS = 2000, START_PAUSE_MS = 30000, BEYOND_BUDGET_MS = 5000 };
-enum { LONGEST_PAUSE_MS = 300000, DOUBLINGS_MAX = 5, QUICK_MOVES_MAX = 4 };
+enum { DOUBLINGS_MAX = 5, QUICK_MOVES_MAX = 4 };
 
 static const struct service_settings *settings_of(const struct core *core, int32_t member)
 {
@@ -17,6 +17,26 @@ static const struct service_settings *settings_of(const struct core *core, int32
 static uint32_t tries_of(const struct core *core, int32_t member)
 {
     return core_member_more(core, core_member(core, member))->tries;
+}
+
+bool restart_pace_may_spare(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    bool has_not_worked = tries_of(core, member) > 1 ||
+                          m->since_ms <= ledger_instance_of(core, member)->restarted_ms ||
+                          (s->run == RUN_ACTIVE && m->since_ms <= s->since_ms);
+    return core->rules >= RULES_EVIDENCE && m->rule == RULE_RESTART_FIRST &&
+           m->verdict == STATE_CRITICAL && has_not_worked && shared_cause_is_refusing(core, member);
+}
+
+/* Returns when the node is asked again about a start that goes on, or 0. */
+static int64_t next_look_ms(const struct core *core, int32_t member)
+{
+    const struct member_instance *instance = ledger_instance_of(core, member);
+    return instance->is_starting && core_member(core, member)->since_ms <= instance->restarted_ms
+               ? instance->restarted_ms + START_PAUSE_MS
+               : 0;
 }
 
 static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
@@ -29,7 +49,7 @@ static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
     bool is_power_of_two = (tries & (tries - 1)) == 0;
     if (!is_power_of_two)
         return OUTAGE_PAUSE_MS;
-    return long_ms < LONGEST_PAUSE_MS ? long_ms : LONGEST_PAUSE_MS;
+    return long_ms < LONGEST_START_MS ? long_ms : LONGEST_START_MS;
 }
 
 /* The tries that come before a move have no pause. A short window asks for short pauses, but a move
@@ -39,6 +59,8 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
     const struct member_instance *instance = ledger_instance_of(core, member);
     const struct service_settings *settings = settings_of(core, member);
     uint32_t tries = tries_of(core, member);
+    if (next_look_ms(core, member) != 0)
+        return next_look_ms(core, member);
     if (tries == 0 || tries < settings->restart_tries || instance->restarted_ms == 0)
         return 0;
     if (can_move)
@@ -101,6 +123,9 @@ const char *restart_pace_obstacle(const struct core *core, const struct rule_tra
         text_format(text, LINE_SIZE,
                     _("all %u restarts of the period are used; the next one is possible in %s"),
                     settings->restart_budget, rule_time_left(core, trace, budget_ms, wait));
+    else if (next_look_ms(core, member) != 0)
+        text_format(text, LINE_SIZE, _("it is still starting; Ephor looks again in %s"),
+                    rule_time_left(core, trace, pause_ms, wait));
     else
         text_format(text, LINE_SIZE, _("try %u has not helped; the next one is in %s"),
                     tries_of(core, member), rule_time_left(core, trace, pause_ms, wait));
@@ -134,6 +159,8 @@ int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
     if (core->rules < RULES_EVIDENCE || s->run != RUN_ACTIVE || ledger_has_failed_stop(s) ||
         !node_is_reached(core_node_of(core, member)))
         return 0;
+    if (next_look_ms(core, member) > core->at_ms)
+        return next_look_ms(core, member);
     uint32_t futile = count_futile_moves(core, s);
     if (futile < (uint32_t)s->member_count && futile < QUICK_MOVES_MAX)
         return 0;

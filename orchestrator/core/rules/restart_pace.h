@@ -6,7 +6,8 @@
  *     it has succeeded                     30 s, 45 s, then a minute; it may still be starting
  *     another member can take over         30 s after the grace, unless the service has moved
  *
- * Nothing tells a slow start from a useless one. Lest a start that needs more than a minute be
+ * While nothing listens, the node declines a further try if a process of the last start is still
+ * there, for up to 5 minutes. It cannot find every process, as behind sudo. Lest such a start be
  * interrupted for ever, the 4th, 8th, 16th ... pause is longer: 2, 4 and then 5 minutes. None of
  * these is longer than the outage has already lasted.
  *
@@ -20,6 +21,10 @@
 #include "orchestrator/core/rules/rule_trace.h"
 
 enum { OUTAGE_PAUSE_MS = 60000 }; /* No default limit leaves an outage alone for longer. */
+enum { LONGEST_START_MS = 300000 };
+
+/* Could the open restart of this member interrupt a start that Ephor has ordered? */
+bool restart_pace_may_spare(const struct core *core, int32_t member);
 
 /* Returns when the pause after the member's last try ends, or 0. */
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member);
@@ -33,7 +38,7 @@ const char *restart_pace_obstacle(const struct core *core, const struct rule_tra
 bool restart_pace_is_early(const struct core *core, int32_t member);
 
 /* A service that has been started on all its members in vain may just be slow. Until this time, it
- * is left alone on the member that has started it last. */
+ * is left alone on the member that has started it last. So is one that is known to be starting. */
 int64_t restart_pace_start_end_ms(const struct core *core, int32_t member);
 
 #endif

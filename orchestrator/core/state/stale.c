@@ -164,6 +164,7 @@ static void link_ties(struct core *core)
                 s->is_apart = other->is_apart = true;
             if (dependency_holds_actions(core, i, ties[t]))
                 other->is_needed = true;
+            other->inhibits |= ties[t].kind == DEPENDENCY_INHIBITED_BY;
             other->has_users |= ties[t].kind == DEPENDENCY_REQUIRES;
             other->has_followers |= ties[t].kind == DEPENDENCY_TOGETHER;
         }
@@ -303,7 +304,7 @@ void stale_services(struct core *core)
 void stale_tied(struct core *core)
 {
     for (int32_t i = 0; i < core_service_count(core); i++)
-        if (core_service(core, i)->is_tied)
+        if (core_service(core, i)->is_tied || core_service(core, i)->inhibits)
             stale_service(core, i);
 }
 

@@ -16,7 +16,7 @@ void stale_link_appended(struct core *core, const struct core_shape *before);
 void stale_service(struct core *core, int32_t service); /* NONE is fine */
 void stale_services(struct core *core);                 /* all */
 void stale_node(struct core *core, int32_t node);       /* the services that use it */
-void stale_tied(struct core *core);                     /* those that have ties */
+void stale_tied(struct core *core);                     /* those that have ties, or that inhibit */
 
 /* This service comes to the node or leaves it: who shares it may be fit there now, or not any more,
  * if it has room for so many only, or if they are to be apart. */

@@ -301,7 +301,7 @@ static void copy_service(struct copier *c, int32_t i)
     memcpy(to, from, sizeof(*to));
     core_set_service_name(core, i, service_name(from));
     core_set_settings(core, i, service_settings(from));
-    to->is_tied = to->has_followers = to->is_apart = to->is_needed = false;
+    to->is_tied = to->has_followers = to->is_apart = to->is_needed = to->inhibits = false;
     to->member_first = from->member_count == 0 ? 0 : slice->members.local[from->member_first];
     to->active = local_of(&slice->members, from->active);
     to->from = local_of(&slice->members, from->from);

@@ -27,7 +27,7 @@ struct order_list {
         Ephor__Service *service;
         char **argv;
         char *partners[PARTNERS_MAX];
-    } *orders;
+    } * orders;
     size_t count, capacity;
     bool is_cut;           /* out of memory */
     Ephor__Fence **fences; /* FENCES_MAX for each node; made when the first is to be fenced */
@@ -296,6 +296,7 @@ static void add_order(void *data, const struct order *order)
                   (list->quorum->is_leading ? quorum_at_ms(list->quorum) : order->deadline_ms);
     if (to->left_ms > INT32_MAX) /* A question to a fence device may have no deadline. */
         to->left_ms = INT32_MAX;
+    to->spares_s = order->spares_s;
     if (order->kind == ORDER_FENCE || order->kind == ORDER_POWER)
         fill_fence(list, order, to);
     else if (order->kind == ORDER_ARM)
