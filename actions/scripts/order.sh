@@ -66,25 +66,29 @@ run_order() { # WORD...
     fi
     run_limited "$timeout" "$@"
 }
-# A daemon inherits EPHOR_SERVICE. One that systemd or Docker has started is in a control group that the command names.
-belongs_to_service() { # PID WORD...
-    folder=/proc/$1
-    shift
-    tr '\0' '\n' <"$folder/environ" | grep -qxF "EPHOR_SERVICE=$key" && return
-    for word in $(set -f; printf '%s\n' $* | sed 's|.*[/:]||; s|\.service$||' | grep -x '[0-9A-Za-z@._-][0-9A-Za-z@._-]*'); do
-        grep -q -e "/$word\.service" -e "/$word[-/][0-9a-f]\{64\}" "$folder/cgroup" && return
-    done
-    return 1
+# A daemon inherits EPHOR_SERVICE. One that systemd or Docker has started is in a control group that has the name of the
+# service, or one that occurs in the command or in a script that it runs.
+list_names() { # WORD...
+    for word in $(set -f; printf '%s\n' $*); do
+        printf '%s\n' "$word"
+        [ ! -f "$word" ] || [ "$(head -c 2 "$word")" != '#!' ] || head -c 65536 "$word" | grep -E 'systemctl|service|docker|podman'
+    done | tr -cs '0-9A-Za-z@._-' '\n' | sed 's|\.service$||' | sort -u
+}
+belongs_to_service() { # PID
+    tr '\0' '\n' <"/proc/$1/environ" | grep -qxF "EPHOR_SERVICE=$key" && return
+    sed -n 's|.*/\([^/]*\)\.service\(/.*\)\{0,1\}$|\1|p; s|.*/\([^/]*\)[-/][0-9a-f]\{64\}.*|\1|p' "/proc/$1/cgroup" |
+        grep -qxF -e "$names"
 }
 # Older processes are leftovers, and younger ones come from a service manager that keeps trying.
 find_starting() { # WORD... -> $starting
     recall "order.$key@begin"; began=${found:-0}
     recall "order.$key@end"; ended=${found:-0}
     [ "$began" -gt 0 ] && [ $((uptime - ended)) -lt $((settings * 100)) ] || return 1
+    names=$(list_names "$key" "$@")
     for row in $(grep -H '' /proc/[0-9]*/stat |
         sed -n 's|^/proc/\([0-9]*\)/stat:.*) [RSD]\( [^ )]*\)\{18\} \([0-9]*\) [^)]*$|\1:\3|p'); do
         [ "${row#*:}" -ge "$began" ] && [ "${row#*:}" -le $((ended + 100)) ] || continue
-        belongs_to_service "${row%:*}" "$@" && read -r starting <"/proc/${row%:*}/comm" || continue
+        belongs_to_service "${row%:*}" && read -r starting <"/proc/${row%:*}/comm" || continue
         [ "$starting" != timeout ] || continue # That of BusyBox outlasts its command for a moment.
         starting="process ${row%:*} ($starting)"
         return 0

@@ -20,6 +20,7 @@ enum written_budget {
 enum {
     DEFAULT_TRIES = 1,
     DEFAULT_GRACE_MS = 10000,
+    AGENT_GRACE_MS = 40000,
     DEFAULT_RESTARTS = 3,
     DEFAULT_RESTART_WINDOW_MS = 600000,
     DEFAULT_MOVES = 6,

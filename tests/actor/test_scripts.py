@@ -4,12 +4,14 @@ namespace of the test's own, under dash and under BusyBox' shell. Needs root; sk
 import contextlib
 import itertools
 import os
+import pathlib
 import re
 import select
 import signal
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 
 sys.dont_write_bytecode = True
@@ -1059,6 +1061,22 @@ def test_a_start_that_goes_on_is_spared(shell):
     finally:
         for pid in filter(is_running, pids):
             os.kill(pid, signal.SIGKILL)
+
+
+def test_the_unit_of_a_start_is_found_in_its_script(_):
+    """The process has another environment, as behind sudo, and only its control group tells whose it is."""
+    source = (pathlib.Path(__file__).resolve().parents[2] / "actions/scripts/order.sh").read_text(encoding="ascii")
+    functions = source[source.index("list_names() {"):source.index("# Older processes")].replace("/proc/", "$PWD/")
+    with tempfile.TemporaryDirectory() as folder:
+        os.mkdir(f"{folder}/7")
+        for name, text in (("7/environ", ""), ("7/cgroup", "0::/system.slice/shop-app.service\n"),
+                           ("fix", "#!/bin/sh\nsystemctl restart shop-app.service\n"), ("other", "#!/bin/sh\n")):
+            with open(f"{folder}/{name}", "w", encoding="ascii") as file:
+                file.write(text)
+        for words, status in ("web sudo ./fix", 0), ("web ./other", 1), ("shop-app ./other", 0):
+            done = subprocess.run(["sh", "-c", f"{functions}\nkey=web names=$(list_names {words}); belongs_to_service 7"],
+                                  cwd=folder, check=False)
+            claim(done.returncode == status, f"{words}: exit {done.returncode}")
 
 
 def is_running(pid):

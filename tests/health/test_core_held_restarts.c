@@ -147,20 +147,26 @@ static void fail_together(void)
     bench_ask(&b, VERB_RESUME, "", "");
     bench_wait(&b, RETURN_MS); /* Rule 39 waits so long for new results. */
     ck_assert(bench_told(&b, EVENT_HOLD, "failing-alike"));
-    bench_done(&b, ORDER_RESTART, "n1");
     bench_done(&b, ORDER_RESTART, "n2");
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+    bench_wait(&b, GRACE_MS);
+    fails(ON_N1, CAUSE_WRONG);
+    bench_done(&b, ORDER_RESTART, "n1");
     bench_wait(&b, GRACE_MS);
 }
 
-TEST(test_rule_40_standbys_take_turns_and_the_active_member_waits_for_none)
+TEST(test_rule_40_standbys_take_turns_and_the_active_member_waits_for_the_first)
 {
     fail_together();
-    bench_wait(&b, FIRST_PAUSE_MS - GRACE_MS - 100);
+    bench_wait(&b, FIRST_PAUSE_MS - 2 * GRACE_MS - 100);
     ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1 && restarts(ON_N3) == 0);
     bench_wait(&b, 100);
     for (uint32_t i = ON_N1; i <= ON_N3; i++)
         fails(i, CAUSE_WRONG);
-    ck_assert(restarts(ON_N1) == 2 && restarts(ON_N2) == 1 && restarts(ON_N3) == 1);
+    ck_assert(restarts(ON_N1) == 1 && restarts(ON_N2) == 1 && restarts(ON_N3) == 1);
+    bench_wait(&b, GRACE_MS);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 2);
 }
 
 TEST(a_repeated_restart_waits_for_a_new_result, .rows = 2)

@@ -82,19 +82,6 @@ static uint16_t spared_s(void)
     ck_abort_msg("no restart is ordered");
 }
 
-TEST(only_a_restart_after_a_start_that_does_not_listen_may_be_declined, .rows = 2)
-{
-    enum cause cause = _i ? CAUSE_REFUSED : CAUSE_WRONG;
-    draft.members[0][1] = 0;
-    begin();
-    fails(ON_N1, cause);
-    ck_assert_uint_eq(spared_s(), 0);
-    bench_done(&b, ORDER_RESTART, "n1");
-    bench_wait(&b, 30000);
-    fails(ON_N1, cause);
-    ck_assert_uint_eq(spared_s(), _i ? 300 : 0);
-}
-
 TEST(a_declined_restart_costs_no_budget_and_is_repeated)
 {
     draft.members[0][1] = 0;
@@ -130,6 +117,74 @@ TEST(a_start_that_goes_on_is_not_given_up_for_another_start)
         ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
         bench_wait(&b, 1000);
     }
+}
+
+static const struct {
+    enum cause cause;
+    uint32_t grace_ms, spared_s;
+} warm_ups[] = {{CAUSE_REFUSED, DEFAULT_GRACE_MS, 300},
+                {CAUSE_WRONG, DEFAULT_GRACE_MS, 300},
+                {CAUSE_HUNG, DEFAULT_GRACE_MS, 0},
+                {CAUSE_REFUSED, 20000, 40}};
+
+TEST(the_second_restart_spares_a_warm_up, .rows = COUNT_OF(warm_ups))
+{
+    draft.members[0][1] = 0;
+    begin();
+    service_settings(core_service(b.core, 0))->restart_grace_ms = warm_ups[_i].grace_ms;
+    fails(ON_N1, CAUSE_REFUSED);
+    ck_assert_uint_eq(spared_s(), 0);
+    bench_done(&b, ORDER_RESTART, "n1");
+    fails(ON_N1, warm_ups[_i].cause);
+    bench_wait(&b, 31000);
+    fails(ON_N1, warm_ups[_i].cause);
+    ck_assert_uint_eq(spared_s(), warm_ups[_i].spared_s);
+}
+
+TEST(a_short_error_of_all_members_restarts_none)
+{
+    begin();
+    struct opinion_change doubted = {.check = ON_N2,
+                                     .state = STATE_OK,
+                                     .text = "so",
+                                     .suspect = STATE_CRITICAL,
+                                     .attempts = 1,
+                                     .cause = CAUSE_WRONG};
+    bench_take(&b, (struct fact){.kind = FACT_OPINIONS,
+                                 .opinions = {1, b.core->policy_index, &doubted, 1}});
+    fails(ON_N1, CAUSE_WRONG);
+    bench_wait(&b, 500);
+    fails(ON_N2, CAUSE_WRONG);
+    bench_wait(&b, 5000);
+    ck_assert(restarts(ON_N1) + restarts(ON_N2) == 0 && !leaves("n1"));
+    bench_wait(&b, 1000);
+    fails(ON_N1, CAUSE_WRONG);
+    fails(ON_N2, CAUSE_WRONG);
+    bench_done(&b, ORDER_RESTART, "n2");
+    fails(ON_N2, CAUSE_REFUSED);
+    bench_wait(&b, 25000);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+    fails(ON_N2, CAUSE_WRONG);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 1);
+}
+
+TEST(a_start_that_follows_a_futile_restart_is_not_given_up_at_once)
+{
+    draft.run = RUN_ACTIVE;
+    begin();
+    int64_t grace_ms = service_settings(core_service(b.core, 0))->restart_grace_ms;
+    fails(ON_N2, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_REFUSED);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, grace_ms);
+    bench_done(&b, ORDER_STOP, "n1");
+    bench_end(&b, ORDER_RELEASE, "n1", RESULT_DONE);
+    bench_done(&b, ORDER_START, "n2");
+    bench_done(&b, ORDER_HOLD, "n2");
+    bench_wait(&b, grace_ms + 1000);
+    ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n2") + bench_order(&b, ORDER_RESTART, "n2"), 0);
 }
 
 static void allow_long_restarts(struct core *core)

@@ -24,7 +24,6 @@
 #include <string.h>
 
 enum { POLICY_SIZE_MAX = 256 << 20 }; /* This is 1 KiB for each possible check. */
-enum { AGENT_GRACE_MS = 40000 };
 
 struct implied { /* a check that is in no file */
     const char *name;

@@ -116,8 +116,8 @@ static void emit_command(const struct core *core, const struct ledger_command *c
     case COMMAND_RESTART:
         order.kind =
             ledger_instance_of(core, command->member)->is_halted ? ORDER_START : ORDER_RESTART;
-        if (order.kind == ORDER_RESTART && restart_pace_may_spare(core, command->member))
-            order.spares_s = LONGEST_START_MS / 1000;
+        if (order.kind == ORDER_RESTART)
+            order.spares_s = (uint16_t)(restart_pace_spare_ms(core, command->member) / 1000);
         break;
     case COMMAND_HALT:
         order.kind = ORDER_STOP;

@@ -12,12 +12,44 @@
 
 /* The checks of a dependency that has crashed fail within this time, with the default timing. */
 enum { DEPENDENCY_CHECK_MS = 3000 };
+/* What all members need, such as a database or a name server, is often back within this time. */
+enum { SHARED_BLIP_MS = 6000 };
 
 /* ---------------------------------------------------------------- rule 40: whose turn is it? */
 
-/* Members of one role are restarted one at a time, lest they all meet their backend cold. An active
- * member waits for a standby only if its own restart would interrupt clients. Where nothing
- * listens, a restart is the only cure. */
+static bool is_untried(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member_more(core, core_member(core, i))->tries > 0)
+            return false;
+    return true;
+}
+
+/* Is the standby's first restart about to show whether one helps? Until its start is over, a
+ * restart of the active member would serve clients no sooner, and later if the common cause ends.
+ */
+static bool is_on_trial(const struct core *core, int32_t standby, int64_t failed_ms,
+                        struct decision *d)
+{
+    const struct member *m = core_member(core, standby);
+    const struct member_more *more = core_member_more(core, m);
+    if (more->tries == 0)
+        return is_untried(core, m->service) && m->since_ms + SHARED_BLIP_MS > failed_ms &&
+               decide_can_restart(core, standby);
+    if (more->tries > 1 + (uint32_t)ledger_is_busy(m) || more->restarts.at_ms[0] <= failed_ms ||
+        more->instance.is_restart_failed)
+        return false;
+    int64_t end_ms = restart_pace_pause_end_ms(core, standby);
+    if (ledger_is_busy(m) || !shared_cause_is_refusing(core, standby))
+        return ledger_is_busy(m);
+    if (end_ms > core->at_ms)
+        rule_wake(d, end_ms);
+    return end_ms > core->at_ms || decide_can_restart(core, standby);
+}
+
+/* Members are restarted one at a time, lest they all meet their backend cold, and only if the
+ * failure lasts. Where nothing listens, a restart is the only cure. */
 static bool awaits_peer(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
@@ -26,6 +58,14 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
     char wait[32];
     if (shared_cause_is_refusing(core, member))
         return false;
+    bool is_first = ledger_instance_of(core, member)->restarted_ms < m->since_ms;
+    if (is_first && core->at_ms < m->since_ms + SHARED_BLIP_MS && is_untried(core, m->service) &&
+        !health_answers_clients(core, m)) {
+        rule_wake(d, m->since_ms + SHARED_BLIP_MS);
+        rule_decide(d, trace, RULE_ALIKE,
+                    "several members fail alike: waiting whether that passes");
+        return true;
+    }
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *peer = core_member(core, i);
         const char *name = core_node(core, peer->node)->name;
@@ -37,6 +77,11 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
                         "several members fail alike, but %s answers requests: a restart on %s has "
                         "to help first",
                         core_node(core, m->node)->name, name);
+            return true;
+        }
+        if (s->active == member && is_first && is_on_trial(core, i, m->since_ms, d)) {
+            rule_decide(d, trace, RULE_ALIKE,
+                        "several members fail alike: the restart on %s has to help first", name);
             return true;
         }
         if (core_is_active(core, i) != core_is_active(core, member))
@@ -180,14 +225,36 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
+/* A standby whose checks have begun to fail, too, will be known to fail alike in a moment. */
+static bool has_suspect_standby(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    if (core->rules < RULES_EVIDENCE || s->run != RUN_EVERYWHERE || s->active != member ||
+        !shared_cause_may_lack_backend(core, member))
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *peer = core_member(core, i);
+        for (int32_t c = peer->checks; c != NONE && peer->verdict <= STATE_WARNING;
+             c = core_check(core, c)->next)
+            for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+                const struct opinion *o = core_opinion(core, core_check(core, c), seat);
+                if (check_has_power(core_check(core, c)) && o->attempts > 0 &&
+                    o->suspect == STATE_CRITICAL)
+                    return true;
+            }
+    }
+    return false;
+}
+
 static bool awaits_standbys(const struct core *core, int32_t member, struct rule_trace *trace,
                             struct decision *d)
 {
     const struct member *m = core_member(core, member);
-    if (core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS || !needs_comparison(core, member))
+    if (core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
+        (!needs_comparison(core, member) && !has_suspect_standby(core, member)))
         return false;
     rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
-    rule_decide(d, trace, RULE_STALE, "%s answers requests: checking the other members first",
+    rule_decide(d, trace, RULE_STALE, "it has failed on %s: checking the other members first",
                 core_node_of(core, member)->name);
     return true;
 }

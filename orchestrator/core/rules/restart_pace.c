@@ -19,15 +19,29 @@ static uint32_t tries_of(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->tries;
 }
 
-bool restart_pace_may_spare(const struct core *core, int32_t member)
+/* A server may also warm up behind its open port. A shared cause is the likelier reason, though,
+ * and so is any fault once a start has had all of that time. */
+static bool looks_like_start(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    return shared_cause_is_refusing(core, member) ||
+           (tries_of(core, member) <= 2 && shared_cause_of(core, m) == RULE_NONE &&
+            !shared_cause_is_hanging(core, member));
+}
+
+int64_t restart_pace_spare_ms(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
+    int64_t grace_ms = service_settings(s)->restart_grace_ms;
     bool has_not_worked = tries_of(core, member) > 1 ||
                           m->since_ms <= ledger_instance_of(core, member)->restarted_ms ||
                           (s->run == RUN_ACTIVE && m->since_ms <= s->since_ms);
-    return core->rules >= RULES_EVIDENCE && m->rule == RULE_RESTART_FIRST &&
-           m->verdict == STATE_CRITICAL && has_not_worked && shared_cause_is_refusing(core, member);
+    if (core->rules < RULES_EVIDENCE || m->rule != RULE_RESTART_FIRST ||
+        m->verdict != STATE_CRITICAL || !has_not_worked || !looks_like_start(core, member))
+        return 0;
+    return grace_ms == DEFAULT_GRACE_MS || grace_ms == AGENT_GRACE_MS ? LONGEST_START_MS
+                                                                      : 2 * grace_ms;
 }
 
 /* Returns when the node is asked again about a start that goes on, or 0. */
@@ -153,6 +167,19 @@ static uint32_t count_futile_moves(const struct core *core, const struct service
     return count;
 }
 
+/* Did these moves begin after a restart whose command had succeeded, but which did not help? */
+static bool was_restarted_first(const struct core *core, const struct service *s, uint32_t moves)
+{
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member_instance *instance = ledger_instance_of(core, i);
+        if (instance->restarted_ms >= core_member(core, i)->since_ms &&
+            instance->restarted_ms <= core_service_more(core, s)->moves.at_ms[moves - 1] &&
+            instance->restarted_ms != 0 && !instance->is_restart_failed)
+            return true;
+    }
+    return false;
+}
+
 int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
@@ -162,7 +189,8 @@ int64_t restart_pace_start_end_ms(const struct core *core, int32_t member)
     if (next_look_ms(core, member) > core->at_ms)
         return next_look_ms(core, member);
     uint32_t futile = count_futile_moves(core, s);
-    if (futile < (uint32_t)s->member_count && futile < QUICK_MOVES_MAX)
+    uint32_t tried = futile + (futile > 0 && was_restarted_first(core, s, futile));
+    if (tried < (uint32_t)s->member_count && futile < QUICK_MOVES_MAX)
         return 0;
     const int64_t *moved_ms = core_service_more(core, s)->moves.at_ms;
     int64_t fewer_ms = moved_ms[futile - 1] + service_settings(s)->moves_window_ms;

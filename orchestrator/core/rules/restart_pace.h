@@ -6,8 +6,8 @@
  *     it has succeeded                     30 s, 45 s, then a minute; it may still be starting
  *     another member can take over         30 s after the grace, unless the service has moved
  *
- * While nothing listens, the node declines a further try if a process of the last start is still
- * there, for up to 5 minutes. It cannot find every process, as behind sudo. Lest such a start be
+ * The node declines a further try if a process of the last start is still there, for up to
+ * 5 minutes. It cannot find every process, though. Lest such a start be
  * interrupted for ever, the 4th, 8th, 16th ... pause is longer: 2, 4 and then 5 minutes. None of
  * these is longer than the outage has already lasted.
  *
@@ -23,8 +23,8 @@
 enum { OUTAGE_PAUSE_MS = 60000 }; /* No default limit leaves an outage alone for longer. */
 enum { LONGEST_START_MS = 300000 };
 
-/* Could the open restart of this member interrupt a start that Ephor has ordered? */
-bool restart_pace_may_spare(const struct core *core, int32_t member);
+/* The open restart of this member spares a start of up to this age. Returns 0 if it spares none. */
+int64_t restart_pace_spare_ms(const struct core *core, int32_t member);
 
 /* Returns when the pause after the member's last try ends, or 0. */
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member);
