@@ -108,6 +108,7 @@ struct notified_problem { /* what a receiver knows of one problem */
     enum state state;  /* the worst that was said */
     uint64_t incident; /* number of the first message that had it */
     uint32_t times;
+    uint32_t edition; /* of its alert at Alertmanager, from 1; 0: An earlier release has sent it. */
     int64_t first_wall_ms, last_wall_ms;
     int64_t critical_wall_ms; /* when it was first notified as critical; 0: not recorded */
     char name[ID_SIZE];       /* under which it was reported; "": as `object` */

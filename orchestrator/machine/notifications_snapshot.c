@@ -79,6 +79,7 @@ static bool add_problems(const struct notified_receiver *receiver, Ephor__Notifi
         to->impact = from->target;
         to->eased = (Ephor__State)from->eased;
         to->missed = from->is_missed;
+        to->edition = from->edition;
         to->acknowledged = from->is_acknowledged;
         to->view_only = from->is_view_only;
     }
@@ -183,6 +184,7 @@ static bool read_problem(const Ephor__NotifiedProblem *from, struct notified_pro
                                     .target = (enum notified_target)from->impact,
                                     .eased = (enum state)from->eased,
                                     .is_missed = from->missed,
+                                    .edition = from->edition,
                                     .is_acknowledged = from->acknowledged,
                                     .is_view_only = from->view_only};
     return from->impact <= TARGET_FAILS && (unsigned)from->eased <= STATE_UNKNOWN &&

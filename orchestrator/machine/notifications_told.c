@@ -309,6 +309,8 @@ static void note_lasting(struct batch *batch, struct notified_problem *told,
         text_copy(told->object, sizeof(told->object), item->object);
     }
     note_details(told, item);
+    if (batch->rules >= RULES_PROBLEMS && item->details != NULL)
+        told->edition = item->details->edition;
     if (told->target != TARGET_UNRECORDED && told->critical_wall_ms == 0)
         told->critical_wall_ms = told->state == STATE_CRITICAL ? told->last_wall_ms : wall_ms;
     told->times++;

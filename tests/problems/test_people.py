@@ -42,6 +42,8 @@ class Hook(http.server.BaseHTTPRequestHandler):
 
 
 class Office(Daemon):
+    settings = ""  # of the check
+
     def __init__(self):
         super().__init__()
         self.posts, self.pages, self.incidents, self.refusal = [], [], {}, None
@@ -77,7 +79,7 @@ class Office(Daemon):
         nodes = "".join(f'{host} : {{ address = "127.0.0.{n}"; transport = "none"; }};' for host, n in hosts)
         self.configure(f"""nodes : {{ {nodes} }};
             checks : {{ job : {{ type = "passive"; scope = "node"; apply = [ "*" ]; failover = false; interval = "1s";
-                                fresh = "{fresh}"; stale_state = "critical"; }}; }};
+                                fresh = "{fresh}"; stale_state = "critical"; {self.settings} }}; }};
             receivers : {{ {name} : {{ {receiver} {AT_ONCE} select = [ "*" ]; }};
                           own : {{ type = "command"; command = [ "/bin/true" ]; select = [ "ephor=itself" ]; }}; }};""")
 
@@ -144,19 +146,45 @@ def test_a_program_can_be_a_pager(office):
     claim(received == (["problem"] * 2 + ["acknowledgement"] * 2 + ["recovery"] * 2, 2), str(received))
 
 
-def test_alertmanager_passes_on_only_true_ends(office):
-    if not needs.have("prometheus-alertmanager"):
-        return
+def start_alertmanager(office):
+    """Returns its receiver. The grouping and the inhibit rule are those of Debian's package."""
     port = free_port()
     config = office.write("am.yml", "route: {receiver: hook, group_by: [alertname, cluster, service], group_wait: 1s, "
                           "group_interval: 1s}\nreceivers: [{name: hook, webhook_configs: "
-                          f'[{{url: "http://127.0.0.1:{office.hook.server_port}/am"}}]}}]\n')
+                          f'[{{url: "http://127.0.0.1:{office.hook.server_port}/am"}}]}}]\n'
+                          "inhibit_rules: [{source_match: {severity: critical}, target_match: {severity: warning}, "
+                          "equal: [alertname, cluster, service]}]\n")
     office.spawn("prometheus-alertmanager", f"--config.file={config}", f"--storage.path={office.path('am')}",
                  f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address=")
+    return f'type = "alertmanager"; url = "http://127.0.0.1:{port}";'
+
+
+def test_alertmanager_notifies_of_each_event_and_of_other_hosts(office):
+    if not needs.have("prometheus-alertmanager"):
+        return
+
+    def fires(words):
+        return any(alert["status"] == "firing" and words in alert["annotations"]["summary"]
+                   for post in office.posts for alert in post["alerts"])
+    office.settings = "volatile = true;"
+    office.begin(start_alertmanager(office))
+    for host, state, text in ("h1", 2, "fan failed"), ("h1", 2, "RAID lost"), ("h2", 1, "nearly full"):
+        office.submit(host, state, text)
+        office.expect(f"'{text}' is passed on", lambda words=text: fires(words))
+    office.submit("h1", 0)
+    office.submit("h2", 0)
+    office.expect("all alerts end", lambda: not any(
+        status == "firing" for status in {alert["fingerprint"]: alert["status"]
+                                          for post in office.posts for alert in post["alerts"]}.values()))
+
+
+def test_alertmanager_passes_on_only_true_ends(office):
+    if not needs.have("prometheus-alertmanager"):
+        return
 
     def seen():
         return {(alert["status"], alert["labels"]["severity"]) for post in office.posts for alert in post["alerts"]}
-    office.begin(f'type = "alertmanager"; url = "http://127.0.0.1:{port}";')
+    office.begin(start_alertmanager(office))
     office.submit("h1", 2)
     office.expect("the alert fires", seen)
     claim(seen() == {("firing", "critical")}, str(seen()))

@@ -29,11 +29,12 @@ struct notice_item { /* a problem; state OK: it is over */
     bool is_predicate; /* See struct problem; it also applies to `brief`. */
     int64_t since_wall_ms;
     char text[2 * LINE_SIZE];
-    char brief[TEXT_SIZE];           /* It replaces the text in a title, unless it is "". */
-    char actions[LINE_SIZE];         /* what Ephor did about it; "" */
-    char advice[2 * LINE_SIZE];      /* what may help; "" */
-    char output[NOTICE_OUTPUT_SIZE]; /* all lines of its check, unless the text has them */
-    enum state before;               /* what the receiver was last told; OK: nothing */
+    char brief[TEXT_SIZE];            /* It replaces the text in a title, unless it is "". */
+    char actions[LINE_SIZE];          /* what Ephor did about it; "" */
+    char advice[2 * LINE_SIZE];       /* what may help; "" */
+    char output[NOTICE_OUTPUT_SIZE];  /* all lines of its check, unless the text has them */
+    enum state before;                /* what the receiver was last told; OK: nothing */
+    uint32_t edition, edition_before; /* see struct notified_problem */
     char description[NOTE_SIZE], runbook[NOTE_SIZE];
     /* What object is about, where that is known; otherwise "" and read out of it: "web on n1". */
     char service[NAME_SIZE], node[NAME_SIZE];

@@ -207,8 +207,13 @@ static void write_times(struct jsonw *w, const struct notice *notice,
 static void write_alert(struct jsonw *w, const struct notice *notice,
                         const struct notice_item *item, const char *severity, int64_t kept_ms)
 {
-    char service[NAME_SIZE], node[NAME_SIZE];
+    char service[NAME_SIZE], node[NAME_SIZE], number[12];
+    uint32_t edition = kept_ms > 0 ? item->edition : item->edition_before;
     notice_place(item, service, node);
+    /* By the usual inhibit rule, any critical alert would hide each warning that lacks a service,
+     * too. */
+    if (service[0] == '\0' && edition > 0 && strcmp(severity, "warning") == 0)
+        text_copy(service, sizeof(service), "(none)");
     jsonw_object(w, NULL);
     jsonw_object(w, "labels");
     jsonw_text(w, "alertname",
@@ -224,6 +229,8 @@ static void write_alert(struct jsonw *w, const struct notice *notice,
         jsonw_text(w, "service", service);
     if (node[0] != '\0')
         jsonw_text(w, "node", node);
+    if (edition > 1 && text_format(number, sizeof(number), "%u", edition))
+        jsonw_text(w, "edition", number);
     jsonw_object_end(w);
     jsonw_object(w, "annotations");
     jsonw_text(w, "summary", item->text);
@@ -270,7 +277,8 @@ static void write_alerts(const struct notice *notice, const Ephor__Receiver *rec
         if (!is_over)
             write_alert(&w, notice, item, severity_of(item->state), kept_ms);
         if (item->before != STATE_OK &&
-            (is_over || (item->before == STATE_CRITICAL) != (item->state == STATE_CRITICAL)))
+            (is_over || item->edition != item->edition_before ||
+             (item->before == STATE_CRITICAL) != (item->state == STATE_CRITICAL)))
             write_alert(&w, notice, item, severity_of(item->before), 0);
     }
     jsonw_array_end(&w);

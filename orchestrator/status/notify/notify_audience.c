@@ -66,5 +66,7 @@ void notify_find_audience(const struct view *view, const struct finding *f,
     problem->sources_ms = discovered_now_ms(view);
     bool is_limited = find_concerned(view->core, problem->object, &problem->concerns) ||
                       (problem->state == STATE_WARNING && !blinds_teams(view, f, problem->object));
-    problem->spares_teams = is_limited && has_listener(&view->feed->machine, problem);
+    /* Each team gets its own part of a widespread failure. */
+    problem->spares_teams =
+        (f != NULL && f->is_summary) || (is_limited && has_listener(&view->feed->machine, problem));
 }

@@ -38,6 +38,24 @@ static bool is_only_renewed(const struct notify_message *m, uint32_t i)
            notify_is_withheld(m->receiver, told, problem_at(m, i));
 }
 
+/* Alertmanager notifies only of an alert with other labels, so news needs a new edition. Another
+ * severity is such a label already. */
+static uint32_t edition_of(const struct notify_message *m, uint32_t i)
+{
+    const struct notify_problem *problem = problem_at(m, i);
+    const struct notified_problem *told = told_of(m, problem);
+    if (m->receiver->kind != EPHOR__RECEIVER_KIND__ALERTMANAGER ||
+        m->view->core->rules < RULES_PROBLEMS)
+        return 0;
+    if (told == NULL)
+        return 1;
+    bool is_news =
+        !is_over(m, i) && !m->due->has_improved &&
+        (notified_last_state(told) == STATE_CRITICAL) == (problem->state == STATE_CRITICAL) &&
+        notify_has_news(m->receiver, told, problem, m->view->now_wall_ms);
+    return !is_news ? told->edition : told->edition == 0 ? 2 : told->edition + 1;
+}
+
 /* Only the problems that a message lists are described. Returns `row`, or NULL if it has none. */
 static const struct problem *describe(const struct notify_message *m,
                                       const struct notify_problem *problem, struct problem *row)
@@ -319,6 +337,8 @@ static void write_item(const struct notify_message *m, uint32_t i, struct notice
     const struct notified_problem *told = told_of(m, problem);
     *item = (struct notice_item){.state = problem->state,
                                  .before = told == NULL ? STATE_OK : notified_last_state(told),
+                                 .edition = edition_of(m, i),
+                                 .edition_before = told == NULL ? 0 : told->edition,
                                  .since_wall_ms = notify_state_since_ms(problem)};
     write_name(m, problem, item->object);
     if (problem->service != NONE)
@@ -526,6 +546,7 @@ static void fill_record(const struct notify_message *m, uint32_t i, struct recor
     if (m->view->core->rules < RULES_HEALTH)
         return;
     to->details.news_ms = problem->news_ms;
+    to->details.edition = edition_of(m, i);
     to->details.failing_items = problem->items.failing;
     to->details.critical_items = problem->items.critical;
     to->details.only_items = m->due->has_improved;

@@ -141,7 +141,8 @@ int64_t notify_eased_ms(const Ephor__Receiver *receiver, const struct notify_pro
                         int64_t now_ms)
 {
     int64_t since_ms = max_of(problem->course.since_wall_ms, problem->course.better_wall_ms);
-    if (notify_is_mute(problem) || problem->rests || problem->is_stale)
+    bool wavers = problem->state == STATE_WARNING && problem->course.gravity >= GRAVITY_CRITICAL;
+    if (notify_is_mute(problem) || problem->rests || problem->is_stale || wavers)
         return NEVER;
     if (problem->state == STATE_UNKNOWN) /* It could not have a result while its cause lasted. */
         return past(max_of(since_ms, problem->course.alone_wall_ms), now_ms) + UNKNOWN_MS;

@@ -126,6 +126,8 @@ Ephor__ProblemCourse course_of_finding(const struct view *view, const struct fin
     course.impact = finding_impact(view, f);
     course.gravity = course.peak = gravity_of(f->state, course.impact);
     course.quiet = f->quiet;
+    course.wavers =
+        f->kind != FINDING_SERVICE && f->kind != FINDING_NOTE && has_share(view->core, f->check);
     if (course.impact == IMPACT_DOWN)
         course.down_wall_ms = view_wall_ms(view, find_down_ms(view, f));
     course.has_object = object_exists(&f->about) && !f->has_own_name;
@@ -178,7 +180,7 @@ static bool is_planned(const Ephor__ProblemCourse *course)
     return course->quiet == QUIET_DOWNTIME || course->quiet == QUIET_MAINTENANCE;
 }
 
-enum { PATTERN_MAX_MS = 60000 };
+enum { PATTERN_MAX_MS = 60000, WAVERING_MS = 300000 };
 
 /* Those who know that something fails again and again need not hear of each failure. One that lasts
  * twice as long as any before, or for a minute, is no part of such a pattern, and so it is graver.
@@ -210,6 +212,10 @@ static void weigh(Ephor__ProblemCourse *next, const Ephor__ProblemCourse *last,
     bool is_heard = last->subsumed != SUBSUMED_FOR_ALL && next->subsumed != SUBSUMED_FOR_ALL;
     if (is_unmeasured && last->gravity > next->gravity)
         next->gravity = last->gravity;
+    /* A check that comes and goes has improved only once it has stayed better for a while. */
+    if (next->wavers && next->state == STATE_WARNING && last->gravity >= GRAVITY_CRITICAL &&
+        (last->state == STATE_CRITICAL || view->now_wall_ms < last->better_wall_ms + WAVERING_MS))
+        next->gravity = last->gravity < GRAVITY_PARTLY ? last->gravity : GRAVITY_PARTLY;
     if (next->gravity >= last->gravity)
         next->worse_wall_ms =
             next->gravity > last->gravity && is_heard ? view->now_wall_ms : last->worse_wall_ms;
