@@ -86,7 +86,7 @@ FAST_UNITS = \
 	test_core_isolation \
 	test_known_hosts \
 	test_known_names \
-	test_late_rejoin \
+	test_late_rejoin test_patience \
 	test_lease \
 	test_lease_guards \
 	test_ledger \
@@ -370,6 +370,7 @@ test_core_isolation_SOURCES = tests/databases/test_core_isolation.c
 test_known_hosts_SOURCES = tests/unit/test_known_hosts.c
 test_known_names_SOURCES = tests/names/test_known_names.c
 test_late_rejoin_SOURCES = tests/databases/test_late_rejoin.c
+test_patience_SOURCES = tests/databases/test_core_patience.c
 test_ldap_SOURCES = tests/unit/test_ldap.c
 test_lease_SOURCES = tests/unit/test_lease.c
 test_lease_guards_SOURCES = tests/leases/test_leader_guards.c tests/leases/test_node_guards.c \

@@ -151,6 +151,8 @@ admit() { # PASSWORD HOST...
             rules="$rules$type postgres,replication $login $address scram-sha-256\n"
         done
     done
+    # Neither this role nor this database exists. The checks leave when asked for a password, and the log stays clean.
+    rules="${rules}host ephor_check ephor_check all scram-sha-256 # added with $login for the checks\n"
     [ "$(ask 'SELECT pg_is_in_recovery()')" = t ] || create_role "$password"
     hba=$(ask 'SHOW hba_file') || fail "$hba"
     why=$(printf %b "$rules" | prepend "$hba") &&
@@ -209,7 +211,7 @@ verify() { # SYNCHRONOUS
     case $(ask 'SHOW primary_conninfo')/$(setting upstream '') in
     *sslmode=*sslmode=*) ;;
     *sslmode=verify*/* | *sslmode=require*/*)
-        say note "rejoin would drop the sslmode of primary_conninfo: add it to upstream in $settings" ;;
+        say note "a former primary would rejoin without the sslmode of primary_conninfo: add it to upstream in $settings" ;;
     esac
     case $1/$(ask 'SELECT pg_is_in_recovery()')/$(ask 'SHOW synchronous_standby_names') in
     [1-9]*/f/*'*'*)

@@ -19,13 +19,26 @@ static uint32_t number_at(const char *bytes)
     return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
 }
 
+/* The server logs each refusal by pg_hba.conf, but not a client that leaves when it is asked for a
+ * password. A name of its own lets a line there ask this check for one, without admitting anyone.
+ */
+static void send_startup(struct ephor_talk *talk)
+{
+    const char *database = ephor_setting(talk, "database");
+    const char *name = database[0] != '\0' ? database : "postgres";
+    char message[200] = {0, 0, 0, 0, 0, 3, 0, 0};
+    int size = 8 + 1 +
+               snprintf(message + 8, sizeof(message) - 8,
+                        "user%c%.63s%cdatabase%c%.63s%capplication_name%cephor%c", 0, name, 0, 0,
+                        name, 0, 0, 0);
+    message[3] = (char)size;
+    ephor_send(talk, message, (size_t)size);
+}
+
 /* Called again when TLS is there. */
 static void begin(struct ephor_talk *talk)
 {
     static const char ask_tls[] = {0, 0, 0, 8, 4, (char)210, 22, 47};
-    static const char startup[] = "\0\0\0\x40\0\3\0\0user\0postgres\0database\0postgres\0"
-                                  "application_name\0ephor\0"; /* and the NUL of the text itself */
-    _Static_assert(sizeof(startup) == 0x40, "the message tells its size");
     struct postgres *postgres = talk->own;
     if (postgres->step == FIRST && strcmp(ephor_setting(talk, "tls"), "start") == 0) {
         postgres->step = SECURING;
@@ -33,7 +46,7 @@ static void begin(struct ephor_talk *talk)
         return;
     }
     postgres->step = STARTED;
-    ephor_send(talk, startup, sizeof(startup));
+    send_startup(talk);
 }
 
 /* Fields of an error: a letter, and a text that ends with a NUL. */

@@ -142,6 +142,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
         if (lead->leading && node->has_program)
             lease_sender_pause(node, is_among(node->name, lead->paused, lead->n_paused));
     }
+    positions_take_duties(actor, lead);
     if (lead->announces)
         announce_again(actor);
     if (!is_new && (is_link_news || (!could_extend && actor_may_extend(actor))))

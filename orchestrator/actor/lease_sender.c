@@ -38,9 +38,8 @@ enum {
     CAP_SLACK_CS = 10,
     UNABLE_AGAIN_MS = 500, /* a node that cannot have an address is not asked with every line */
     LEASE_DEFAULT_MS = 3000,
-    ROLE_PACE_MS = 2500, /* Such a lease gets a line every PING_MS. */
-    SHORT_DATE_MS = 10,  /* the oldest answer that dates one: asking again starts no program */
-    HEIR_MS = 50,        /* a release waits so long at most for the next holder to be prepared */
+    SHORT_DATE_MS = 10, /* the oldest answer that dates one: asking again starts no program */
+    HEIR_MS = 50,       /* a release waits so long at most for the next holder to be prepared */
     HOLD_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE + 64,
     CLUSTER_NAME_MAX = 24, /* what a node says of it has to fit into TEXT_SIZE */
 };
@@ -63,14 +62,15 @@ static bool has_lease(const struct pending_order *pending, const struct actor_no
     return is_hold_of(pending, node) && !pending->is_kept;
 }
 
-/* The shortest lease among what this node is to hold; 0: there is none. A role's lease is long, but
- * must not make the loss of its node take longer to notice than that of an idle one. */
+/* The shortest lease among what this node is to hold; 0: there is none. That of a role or a
+ * database is long, but must not make the loss of its node take longer to notice than that of an
+ * idle one. */
 static uint32_t lease_of(const struct actor_node *node)
 {
     uint32_t lease_ms = 0;
     FOR_EACH_ORDER (node, pending) {
         uint32_t own_ms =
-            pending->is_role && pending->lease_ms > ROLE_PACE_MS ? ROLE_PACE_MS : pending->lease_ms;
+            pending->is_patient ? (uint32_t)lease_pace_ms(pending->lease_ms) : pending->lease_ms;
         if (has_lease(pending, node) && (lease_ms == 0 || own_ms < lease_ms))
             lease_ms = own_ms;
     }

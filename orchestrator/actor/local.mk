@@ -58,6 +58,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/providers/providers.c \
 	orchestrator/actor/providers/providers.h \
 	orchestrator/actor/positions.c \
+	orchestrator/actor/upkeep.c orchestrator/actor/upkeep.h \
 	orchestrator/actor/positions.h \
 	orchestrator/actor/probes.c orchestrator/actor/probes.h \
 	orchestrator/actor/verify.c \

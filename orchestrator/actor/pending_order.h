@@ -18,7 +18,8 @@ struct pending_order { /* an order of the newest list, and what was done about i
     uint64_t id;
     char node[NAME_SIZE], service[NAME_SIZE], vip[NAME_SIZE];
     char address[ADDRESS_SIZE + INTERFACE_SIZE]; /* ADDRESS@INTERFACE */
-    bool is_marker, is_role;                     /* See base/lease_name.h. */
+    bool is_marker;                              /* See base/lease_name.h. */
+    bool is_patient;                             /* See lease_pace_ms. */
     uint32_t lease_ms;
     uint32_t short_lease_ms; /* HOLD: see lease_short.h; 0: none */
     uint32_t sent_lease_ms;  /* HOLD: of the newest line that named it; 0: none did */

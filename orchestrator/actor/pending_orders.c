@@ -83,6 +83,7 @@ static void take_terms(struct pending_order *pending, const Ephor__Order *order)
     if (order->strict && pending->is_reported && pending->told == EPHOR__RESULT__RESULT_ENDED)
         pending->is_reported = false;
     pending->lease_ms = order->lease_ms;
+    pending->is_patient = order->patient;
     pending->strict = order->strict;
     pending->guarded = order->guarded;
     pending->is_kept = order->keep;
@@ -119,7 +120,6 @@ static struct pending_order *add_pending(struct actor *actor, const Ephor__Order
     struct lease_name name = lease_name_of(order->address, order->interface);
     text_format(pending->address, sizeof(pending->address), "%s@%s", name.address, name.interface);
     pending->is_marker = lease_is_marker(order->interface);
-    pending->is_role = lease_is_role(order->address);
     take_terms(pending, order);
     pending->first_version = actor->orders_version + 1;
     pending->since_ms = now_mono_ms();

@@ -9,11 +9,14 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/actor/remote_check.h"
+#include "orchestrator/actor/upkeep.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/followers.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/core.h"
 #include "orchestrator/core/replication/position.h"
+#include "orchestrator/core/replication/server_state.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -27,6 +30,9 @@ enum {
     ASYNCHRONOUS_REFRESH_MS = 10000,
     LAG_MS = 5000,  /* between two reports that only differ in how the standbys lag */
     AGAIN_MS = 200, /* between the rounds for a move */
+    /* The log has the leader's readings, so the others can spare the servers. */
+    FOLLOWER_FACTOR = 3,
+    FOLLOWER_MAX_MS = 20000,
 };
 
 struct sample {
@@ -45,6 +51,10 @@ struct source { /* one member */
     struct sample written[2];          /* its last answer not as a standby: now, and a round ago */
     struct followers followers;
     bool has_outsider; /* The last round has found one among its followers. */
+    bool is_excluded;
+    enum server_state server;
+    char remark[TEXT_SIZE];
+    struct upkeep upkeep;
 };
 
 struct position_reader { /* of one service */
@@ -60,6 +70,8 @@ struct position_reader { /* of one service */
     uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
     int64_t reported_ms;
     bool repeats;     /* the next round is reported, too: the core compares consecutive reports */
+    bool hurries;     /* as in ReplicationDuty */
+    bool is_alarmed;  /* That has begun since the present round did. */
     bool is_promoted; /* A promotion has succeeded since the present round began. */
     bool follows_promotion; /* The present round is the first one after it. */
 };
@@ -88,6 +100,23 @@ static void discount_synchronous(struct source *source)
     source->written[0] = source->answer;
 }
 
+static void judge_exclusion(struct source *source, struct followers *const members[], size_t count)
+{
+    const struct followers *primary = NULL;
+    size_t primaries = 0;
+    for (size_t i = 0; i < count; i++) {
+        primary = members[i]->is_primary ? members[i] : primary;
+        primaries += members[i]->is_primary;
+    }
+    source->is_excluded =
+        primaries == 1 && followers_exclude(primary, &source->followers, members, count);
+    if (primaries == 1 && source->followers.session[0] != '\0' && source->position.is_known &&
+        !server_needs_command(source->server) && followers_suspend(primary, &source->followers)) {
+        source->server = SERVER_BROKEN;
+        text_copy(source->remark, TEXT_SIZE, "it confirms no commits since its absence");
+    }
+}
+
 static void judge_followers(struct position_reader *reader)
 {
     struct followers *members[REPLICAS_MAX];
@@ -98,6 +127,7 @@ static void judge_followers(struct position_reader *reader)
         struct actor_node *node = actor_find_node(reader->actor, s->node);
         bool has_outsider = find_outsider(s) != NULL;
         discount_synchronous(s);
+        judge_exclusion(s, members, reader->count);
         if (has_outsider != s->has_outsider && node != NULL)
             member_warning_hurry(node);
         s->has_outsider = has_outsider;
@@ -142,6 +172,8 @@ static uint64_t digest_roles(const struct position_reader *reader)
                                   written_of(s)->text[0] != '\0',
                                   branches,
                                   p->refuses_writes,
+                                  s->server,
+                                  s->is_excluded,
                                   position_boots_as_standby(s->answer.text),
                                   p->has_confirming ? p->confirming : UINT64_MAX,
                                   s->earlier.is_known && position_missing(p, &s->earlier) > 0};
@@ -216,6 +248,9 @@ static void send_report(struct position_reader *reader)
         members[i].node = source->node;
         members[i].position = source->answer.text;
         members[i].problem = source->problem;
+        members[i].server = source->server;
+        members[i].remark = source->remark;
+        members[i].excluded = source->is_excluded;
         members[i].written = (char *)(uintptr_t)written->text;
         members[i].written_age_ms = written->text[0] == '\0' ? 0 : now_ms - written->asked_ms;
     }
@@ -285,12 +320,34 @@ static void add_second_line(char text[POSITION_TEXT_SIZE], const char *output)
         text_copy(text + used, POSITION_TEXT_SIZE - used, line);
 }
 
+/* A command that runs out of time may have written this line before. */
+static void read_state(struct source *source, const char *line)
+{
+    static const char *const words[SERVER_STATE_COUNT] = {NULL, "state=busy ", "state=stopped ",
+                                                          "state=broken ", "state=warning "};
+    source->server = SERVER_UNTOLD;
+    source->remark[0] = '\0';
+    for (enum server_state state = SERVER_BUSY; state < SERVER_STATE_COUNT; state++) {
+        if (!text_starts_with(line, words[state]))
+            continue;
+        const char *remark = line + strlen(words[state]);
+        source->server = state;
+        mask_sanitize(source->remark, TEXT_SIZE, remark, strcspn(remark, "\n"));
+    }
+}
+
 static void read_answer(struct source *source, const Ephor__RemoteCheckDone *done)
 {
     char said[TEXT_SIZE];
     const char *message = text_of(done->err.len > 1 ? &done->err : &done->out);
     mask_sanitize(said, sizeof(said), message, strcspn(message, "\n"));
     source->problem[0] = '\0';
+    read_state(source, text_of(&done->err));
+    if (source->server == SERVER_UNTOLD && source->upkeep.failure[0] != '\0' &&
+        done->unasked[0] == '\0' && !done->timed_out && done->status == 0) {
+        source->server = SERVER_WARNING;
+        text_copy(source->remark, TEXT_SIZE, source->upkeep.failure);
+    }
     if (done->unasked[0] != '\0')
         text_copy(source->problem, TEXT_SIZE, done->unasked);
     else if (done->timed_out)
@@ -333,7 +390,7 @@ static void begin_round(struct position_reader *reader, uint64_t order)
     reader->begun_ms = now_mono_ms();
     reader->open = reader->count;
     reader->follows_promotion = reader->is_promoted;
-    reader->is_promoted = false;
+    reader->is_promoted = reader->is_alarmed = false;
     for (struct source *s = reader->sources; s < reader->sources + reader->count; s++) {
         struct actor_node *node = actor_find_node(reader->actor, s->node);
         s->was_reachable = node != NULL && node->was_reachable;
@@ -378,15 +435,53 @@ void positions_note_promotion(struct actor *actor, const char *service)
         actor->readers[n].is_promoted |= strcmp(actor->readers[n].service, service) == 0;
 }
 
+void positions_take_duties(struct actor *actor, const Ephor__Lead *lead)
+{
+    for (size_t n = 0; n < actor->reader_count; n++) {
+        struct position_reader *reader = &actor->readers[n];
+        const Ephor__ReplicationDuty *duty =
+            n < lead->n_replications ? lead->replications[n] : NULL;
+        bool is_told = duty != NULL && strcmp(duty->service, reader->service) == 0;
+        reader->is_alarmed |= is_told && duty->hurries && !reader->hurries;
+        reader->hurries = is_told && duty->hurries;
+        for (size_t i = 0; i < reader->count; i++)
+            reader->sources[i].upkeep.is_allowed = is_told && (duty->maintained >> i & 1U) != 0;
+    }
+}
+
+static int64_t find_interval_ms(const struct position_reader *reader)
+{
+    int64_t interval_ms = reader->settings->interval_ms;
+    int64_t spare_ms = FOLLOWER_FACTOR * interval_ms;
+    if (!reader->actor->is_leading && reader->actor->rules >= RULES_PATIENCE &&
+        interval_ms < FOLLOWER_MAX_MS)
+        return spare_ms < FOLLOWER_MAX_MS ? spare_ms : FOLLOWER_MAX_MS;
+    bool hurries = reader->hurries || reader->repeats;
+    return hurries && interval_ms > POSITION_HURRY_MS ? POSITION_HURRY_MS : interval_ms;
+}
+
+static void run_upkeep(struct position_reader *reader)
+{
+    char *nodes[REPLICAS_MAX];
+    for (size_t i = 0; i < reader->count; i++)
+        nodes[i] = reader->sources[i].node;
+    for (size_t i = 0; i < reader->count && actor_may_act(reader->actor); i++)
+        upkeep_run(&reader->sources[i].upkeep, reader->actor, reader->settings->maintain, nodes,
+                   reader->count, i);
+}
+
 void positions_run(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
     for (size_t i = 0; i < actor->reader_count; i++) {
         struct position_reader *reader = &actor->readers[i];
         uint64_t order = actor_may_act(actor) ? pending_order_of(reader) : 0;
-        int64_t due_ms = order != 0 ? reader->ended_ms + AGAIN_MS
-                                    : reader->begun_ms + reader->settings->interval_ms;
-        bool is_due = notice_regained_node(reader) || reader->is_promoted || now_ms >= due_ms;
+        int64_t due_ms =
+            order != 0 ? reader->ended_ms + AGAIN_MS : reader->begun_ms + find_interval_ms(reader);
+        bool is_due = notice_regained_node(reader) || reader->is_promoted || reader->is_alarmed ||
+                      now_ms >= due_ms;
+        if (reader->settings->maintain != NULL)
+            run_upkeep(reader);
         if ((order != 0 && order != reader->order) || (reader->open == 0 && is_due))
             begin_round(reader, order);
     }
@@ -399,8 +494,10 @@ struct former_readers positions_stop(struct actor *actor)
     struct former_readers former = {actor->readers, actor->reader_count};
     for (size_t n = 0; n < former.count; n++)
         for (struct actor_node *node = actor->nodes; node != NULL; node = node->next)
-            for (size_t i = 0; i < former.readers[n].count; i++)
+            for (size_t i = 0; i < former.readers[n].count; i++) {
                 remote_checks_abandon(node, &former.readers[n].sources[i]);
+                remote_checks_abandon(node, &former.readers[n].sources[i].upkeep);
+            }
     actor->readers = NULL;
     actor->reader_count = 0;
     return former;

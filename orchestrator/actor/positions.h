@@ -3,6 +3,7 @@
 #define ACTOR_POSITIONS_H
 
 #include "orchestrator/core/limits.h"
+#include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stddef.h>
 
@@ -23,6 +24,7 @@ void positions_close(struct actor *actor);
 /* Returns a warning if an outsider can confirm this member's commits (base/followers.h), or "". */
 const char *positions_warning(const struct actor *actor, size_t member, char line[LINE_SIZE]);
 
+void positions_take_duties(struct actor *actor, const Ephor__Lead *lead);
 void positions_note_promotion(struct actor *actor, const char *service);
 
 /* Begin and report what is due. */

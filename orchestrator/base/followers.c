@@ -52,14 +52,15 @@ static void read_list(struct followers *m, const char *text)
     }
 }
 
-static void read_addresses(struct followers *m, const char *text)
+/* Each value stands between two blanks. Returns false if some do not fit. */
+static bool read_values(char values[FOLLOWER_ADDRESSES_SIZE], const char *text, const char *key)
 {
-    char address[FOLLOWER_SIZE];
-    size_t used = 0;
-    m->addresses[0] = '\0';
-    while (next_value(&text, "address=", address) &&
-           text_format(m->addresses + used, sizeof(m->addresses) - used, " %s ", address))
-        used += strlen(m->addresses + used);
+    char value[FOLLOWER_SIZE];
+    values[0] = '\0';
+    for (size_t used = 0; next_value(&text, key, value); used += strlen(values + used))
+        if (!text_format(values + used, FOLLOWER_ADDRESSES_SIZE - used, " %s ", value))
+            return false;
+    return true;
 }
 
 void followers_read(struct followers *member, const char *output, bool is_primary)
@@ -71,7 +72,10 @@ void followers_read(struct followers *member, const char *output, bool is_primar
         return;
     const char *text = output + strcspn(output, "\n");
     read_list(member, text);
-    read_addresses(member, text);
+    read_values(member->addresses, text, "address=");
+    read_values(member->absent, text, "absent=");
+    if (!read_values(member->listed, text, "listed="))
+        member->listed[0] = '\0';
     member->is_described = find_value(text, "name=", member->name) || member->addresses[0] != '\0';
     find_value(text, "session=", session);
     if (strcmp(session, member->session) != 0) {
@@ -209,6 +213,38 @@ const char *followers_find_outsider(const struct followers *member)
         if (member->list[i].unexplained == FOLLOWER_ROUNDS)
             return member->list[i].text;
     return NULL;
+}
+
+/* ---------------------------------------------------------------- who may confirm? */
+
+static bool is_named_in(const char *names, const struct followers *m)
+{
+    char word[FOLLOWER_SIZE + 2];
+    return m->name[0] != '\0' && text_format(word, sizeof(word), " %s ", m->name) &&
+           strcasestr(names, word) != NULL;
+}
+
+/* A member that has never answered has no known name, so each listed one must be another's. */
+bool followers_exclude(const struct followers *primary, const struct followers *member,
+                       struct followers *const members[], size_t count)
+{
+    char name[FOLLOWER_SIZE];
+    if (!primary->is_primary || primary == member || primary->listed[0] == '\0' ||
+        is_named_in(primary->listed, member))
+        return false;
+    for (const char *rest = primary->listed; next_value(&rest, "", name);) {
+        bool is_taken = false;
+        for (size_t i = 0; i < count; i++)
+            is_taken |= members[i] != primary && strcasecmp(members[i]->name, name) == 0;
+        if (!is_taken)
+            return false;
+    }
+    return true;
+}
+
+bool followers_suspend(const struct followers *primary, const struct followers *member)
+{
+    return primary->is_primary && primary != member && is_named_in(primary->absent, member);
 }
 
 void followers_forget_proofs(struct followers *member)

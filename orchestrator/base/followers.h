@@ -3,6 +3,7 @@
  * first line (doc/database-commands.md):
  *
  *   [name=NAME] [session=ID] [address=ADDRESS]... [follower=NAME[@ADDRESS]]...
+ *   [listed=NAME]... [absent=NAME]...
  *
  * A follower that is no member is an outsider. It is only called so if no member can be behind it,
  * because that verdict prevents failovers. */
@@ -41,6 +42,8 @@ struct followers {
     /* These followers were taken for it because of their name: in this session, and in the last. */
     char namesake[FOLLOWER_SIZE], former_namesake[FOLLOWER_SIZE];
     char addresses[FOLLOWER_ADDRESSES_SIZE]; /* Each stands between two blanks. */
+    /* A primary accepts confirmations under the first names, and has suspended the second. */
+    char listed[FOLLOWER_ADDRESSES_SIZE], absent[FOLLOWER_ADDRESSES_SIZE];
     size_t count;
     struct follower list[FOLLOWERS_MAX];
 };
@@ -54,6 +57,13 @@ void followers_judge(struct followers *const members[], size_t count);
 /* Returns an outsider that can confirm the commits of this member, or NULL. Between the two calls
  * above, it knows those of earlier rounds that are still connected. */
 const char *followers_find_outsider(const struct followers *member);
+
+/* Is it certain that this primary accepts no confirmation from that one of the members? */
+bool followers_exclude(const struct followers *primary, const struct followers *member,
+                       struct followers *const members[], size_t count);
+
+/* Has this primary suspended the member's name, so that only a rejoin lets it confirm again? */
+bool followers_suspend(const struct followers *primary, const struct followers *member);
 
 /* A new policy may have removed the member that a follower was proven to be. */
 void followers_forget_proofs(struct followers *member);

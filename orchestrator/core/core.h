@@ -74,7 +74,7 @@ enum { RULES_STANDBY_WARNING = 16, RULES_MANY_ADDRESSES = 16, RULES_PROMISES = 1
 enum { RULES_DECLARED_STOP = 16, RULES_SAFE_MAINTENANCE = 16, RULES_RESTRAINT = 16 };
 enum { RULES_PAIR = 16 };
 enum { RULES_HEALTH = 17, RULES_ALONE = 17 };
-enum { RULES_NAMED = 18, RULES_PLANNER = 18, RULES_EVIDENCE = 18 };
+enum { RULES_NAMED = 18, RULES_PLANNER = 18, RULES_EVIDENCE = 18, RULES_PATIENCE = 18 };
 enum { RULES_SCORES = 17, RULES_ISOLATION = 17, RULES_MONITOR = 17 };
 
 struct left_node { /* Services have left this node after a failure (rule 29). */
@@ -110,6 +110,7 @@ struct parting { /* One controller of a pair decides alone; see data_hold.h. */
     uint64_t generation;
     uint64_t index;      /* The partner may lack the entries from this one on. */
     uint64_t term_index; /* Orders before this entry may predate another history. */
+    int64_t proof_ms;    /* A hold awaits a proof, which is due by then; 0: it does not. */
     uint8_t partner;     /* This is its seat, or 0 once it is back or was removed. */
     uint8_t hold;        /* enum data_hold */
     uint8_t stake;       /* enum stake */

@@ -117,6 +117,9 @@ struct member_position { /* what the position command of one member printed: pos
     const char *problem; /* why there is none; "": there is */
     const char *written; /* a recent one that it printed while it was not a standby; "": none */
     int64_t written_age_ms;
+    uint32_t server;    /* enum server_state */
+    const char *remark; /* the reason that the command gives for that state; may be NULL */
+    bool is_excluded;   /* The primary accepts no confirmation from it. */
 };
 
 struct history_change { /* See data_hold.h. */
@@ -126,7 +129,7 @@ struct history_change { /* See data_hold.h. */
     /* of a parting */
     uint64_t index, run;
     uint32_t controller, partner; /* seats */
-    bool is_stale, is_presumed, has_rival;
+    bool is_stale, is_presumed, has_rival, uses_beacons, is_proven;
     /* of a dropped history */
     uint32_t stake;
     bool was_serving;

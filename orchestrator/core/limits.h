@@ -173,6 +173,10 @@ enum {
 /* A failed rejoin is repeated after this long, then twice as long, up to ten minutes. */
 #define REJOIN_AGAIN_MS 5000
 #define REJOIN_DOUBLINGS_MAX 7
+/* A standby that breaks again after its rejoin gets the next one after this time. */
+#define REJOIN_RELAPSE_MS 30000
+/* While a member has trouble, positions are read at least this often. */
+#define POSITION_HURRY_MS 2000
 /* For this long after a promotion, a rejoin is a part of the move. */
 #define REJOIN_OF_MOVE_MS 120000
 /* For this long after a promotion, a primary that waits for its first rejoin is no problem. */

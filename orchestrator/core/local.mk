@@ -92,6 +92,9 @@ CORE_SOURCES = \
 	orchestrator/core/replication/detach.c orchestrator/core/replication/detach.h \
 	orchestrator/core/replication/position.c orchestrator/core/replication/position.h \
 	orchestrator/core/replication/promotion.c orchestrator/core/replication/promotion.h \
+	orchestrator/core/replication/patience.c orchestrator/core/replication/patience.h \
+	orchestrator/core/replication/server_state.h \
+	orchestrator/core/replication/standby_review.c orchestrator/core/replication/standby_review.h \
 	orchestrator/core/replication/rejoin.c orchestrator/core/replication/rejoin.h \
 	orchestrator/core/replication/replication.c orchestrator/core/replication/replication.h \
 	orchestrator/core/replication/replication_health.c \

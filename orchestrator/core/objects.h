@@ -330,22 +330,23 @@ struct member_probe {
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
 
-struct member_instance {    /* What else the ledger knows of the instance on a member. */
-    uint64_t former_index;  /* It was started under this policy, whose definition was another. */
-    int64_t booted_ms;      /* Its node has booted then, and Ephor has not started it since. */
-    int64_t halt_again_ms;  /* Its stop as a clone ended then, or is not repeated until then. */
-    int64_t failed_ms;      /* It has failed then where it should run, and not worked since. */
-    int64_t doubted_ms;     /* A stop has failed then, which may still have ended it. */
-    int64_t restarted_ms;   /* The command of its newest restart has ended then. */
-    bool is_restart_failed; /* That command has reported a failure. */
-    bool is_restart_lost;   /* Or Ephor has lost its node then, and it may have gone on. */
-    bool is_starting;       /* Or its node has declined it, because an earlier start goes on. */
-    uint8_t failed_halts;   /* in a row, up to FAILED_STOPS_MAX */
-    bool is_halted;         /* It is part of a clone, and Ephor has stopped it. */
-    bool owes_halt;         /* What it requires was stopped, but it could not be. */
-    bool was_launched;      /* Ephor has ordered its start since the boot. */
-    bool is_declared;       /* A person has said that it is stopped. */
-    bool is_refuge;         /* A drain has left it, and its group has not come up anywhere since. */
+struct member_instance {       /* What else the ledger knows of the instance on a member. */
+    uint64_t former_index;     /* It was started under this policy, whose definition was another. */
+    int64_t booted_ms;         /* Its node has booted then, and Ephor has not started it since. */
+    int64_t halt_again_ms;     /* Its stop as a clone ended then, or is not repeated until then. */
+    int64_t failed_ms;         /* It has failed then where it should run, and not worked since. */
+    int64_t doubted_ms;        /* A stop has failed then, which may still have ended it. */
+    int64_t restarted_ms;      /* The command of its newest restart has ended then. */
+    bool is_restart_failed;    /* That command has reported a failure. */
+    bool is_restart_lost;      /* Or Ephor has lost its node then, and it may have gone on. */
+    bool is_starting;          /* Or its node has declined it, because an earlier start goes on. */
+    bool has_answered_wrongly; /* That was the reason for the first restart of its outage. */
+    uint8_t failed_halts;      /* in a row, up to FAILED_STOPS_MAX */
+    bool is_halted;            /* It is part of a clone, and Ephor has stopped it. */
+    bool owes_halt;            /* What it requires was stopped, but it could not be. */
+    bool was_launched;         /* Ephor has ordered its start since the boot. */
+    bool is_declared;          /* A person has said that it is stopped. */
+    bool is_refuge; /* A drain has left it, and its group has not come up anywhere since. */
 };
 
 struct member_more { /* More state, for members that have failed or were restarted. */

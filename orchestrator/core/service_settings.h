@@ -15,7 +15,8 @@ enum written_budget {
     WRITTEN_RESTARTS = 1,
     WRITTEN_MOVES = 2,
     WRITTEN_SITE_MOVES = 4,
-    WRITTEN_TRIES = 8
+    WRITTEN_TRIES = 8,
+    WRITTEN_GRACE = 16
 };
 enum {
     DEFAULT_TRIES = 1,

@@ -316,7 +316,9 @@ enum dependency_kind {
     X(56, REDEFINED, "redefined", \
       "an instance whose definition has changed is stopped with the old one and started again") \
     X(57, DRAIN_UNDONE, "drain-undone", \
-      "a drained service that can be started nowhere else returns to its node")
+      "a drained service that can be started nowhere else returns to its node") \
+    X(58, PATIENCE, "patience", \
+      "a replicated server gets time to recover, unless it has certainly ended")
 #define EVENT_LIST(X)                                                                              \
     X(POLICY, "policy")                                                                            \
     X(LEADER, "leader")                                                                            \

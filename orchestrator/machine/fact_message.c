@@ -184,8 +184,9 @@ static bool positions_from_message(const Ephor__Positions *m, struct fact *fact,
         const Ephor__MemberPosition *from = m->members[i];
         if (!is_age(from->written_age_ms))
             return false;
-        members[i] = (struct member_position){from->node, from->position, from->problem,
-                                              from->written, from->written_age_ms};
+        members[i] = (struct member_position){from->node,    from->position,       from->problem,
+                                              from->written, from->written_age_ms, from->server,
+                                              from->remark,  from->excluded};
     }
     fact->kind = FACT_POSITIONS;
     fact->positions.controller = m->controller;

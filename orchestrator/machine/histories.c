@@ -115,7 +115,9 @@ static struct history_change read_parting(const Ephor__Parting *m)
                                    .partner = m->partner,
                                    .is_stale = m->origin == EPHOR__ORIGIN__ORIGIN_STALE,
                                    .is_presumed = m->origin == EPHOR__ORIGIN__ORIGIN_PRESUMED,
-                                   .has_rival = m->has_rival};
+                                   .has_rival = m->has_rival,
+                                   .uses_beacons = m->uses_beacons,
+                                   .is_proven = m->is_proven};
 }
 
 void histories_apply(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)

@@ -4,6 +4,7 @@ describes the method. Each contender is a scenario of the lab, which leaves its 
 import argparse
 import collections
 import contextlib
+import functools
 import json
 import os
 import random
@@ -15,6 +16,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import run  # noqa: E402
 import summary  # noqa: E402
 from database_clients import Clients, find_stale  # noqa: E402
+from database_consumers import PARAMETERS as FOR_CONSUMERS, SLOT, Consumers, share_archive  # noqa: E402
 from database_machines import EphorMachines, Machines  # noqa: E402
 from database_rounds import uptime  # noqa: E402
 from database_unfenced import fencing_settings  # noqa: E402
@@ -30,15 +32,20 @@ SHORT_RUNS = 3  # of the events that Patroni handles within seconds
 WITHOUT_CONTROLLERS_S = 35  # This is longer than the leases of both contenders.
 PARAMETERS = {"shared_buffers": "8MB", "dynamic_shared_memory_type": "mmap", "autovacuum": "off",
               "max_connections": 100, "wal_keep_size": "128MB", "max_wal_size": "1GB",
-              "wal_retrieve_retry_interval": "5s"}
+              "wal_retrieve_retry_interval": "5s", **FOR_CONSUMERS}
+REST_S = 60  # This covers all periods of both contenders.
+GAPS_S = (1, 3, 8)
+STRAIN_S = 20  # of overload, and of a full server
+CALM_S = 6  # Any failover that an event has caused has begun so long after its end.
 
 
 class WithEphor(EphorMachines):
     name, route, needs, controller_count = "Ephor", "vip", Postgres.needs, 3
-    period_s = 1  # of its check
+    period_s = 3  # of its check
 
     def __init__(self, server):
-        server.settings = "".join(f"{name} = {value}\n" for name, value in PARAMETERS.items())
+        server.settings = "".join(f"{name} = '{value}'\n" for name, value in PARAMETERS.items())
+        share_archive(server.lab)
         server.set_up()
         for n in NODES:
             with open(server.lab.path(f"n{n}", "db.conf"), "a", encoding="ascii") as file:
@@ -54,18 +61,29 @@ class WithEphor(EphorMachines):
         """As ephorctl setup writes it, but without limits on the number of moves."""
         service, replication = fencing_settings(server.port, server.synchronous)
         return f"""nodes : {{ {" ".join(f'n{n} : {{ address = "10.77.0.1{n}"; }};' for n in NODES)} }};
-            checks : {{ postgres : {{ type = "postgres"; interval = "1s"; timeout = "2s"; }}; }};
+            checks : {{ postgres : {{ type = "postgres"; interval = "3s"; timeout = "3s"; }}; }};
             vips : {{ web : {{ address = "10.77.0.100"; interface = "eth0"; }}; }};
             services : {{ web : {{
                 members = ( {", ".join(f'{{ node = "n{n}"; }}' for n in NODES)} );
                 checks = [ "postgres" ]; vips = [ "web" ]; {service} {HASTY} flaps_max = 0;
                 promote : {{ command = {command("promote")}; timeout = "5m"; }}; demote = {command("demote")};
                 replication : {{ position = {command("position")}; rejoin = {command("rejoin")};
-                                 verify = {command("verify")}; {replication or "max_lag = 1048576;"} }}; }}; }};\n"""
+                                 verify = {command("verify")}; maintain = {command("maintain")}; interval = "10s";
+                                 {replication or "max_lag = 1048576;"} }}; }}; }};\n"""
 
     def find_whole_primary(self):
         active = self.lab.active()
         return active and is_whole(self.lab, active[1]) and int(active[1])
+
+    def has_copied_slot(self):
+        return all(self.server.ask(n, f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{SLOT}'") for n in NODES)
+
+    def restart_server(self, n):
+        self.lab.lab("on", n, "sh", "-c", "/run/node/server stop; sleep 2; /run/node/server start")
+
+    def start_software(self, n):
+        share_archive(self.lab, (n,))
+        super().start_software(n)
 
     def switch_over(self, _):
         self.lab.ctl("switchover", "web", "--yes")
@@ -78,9 +96,24 @@ class WithPatroni(Machines):
 
     def __init__(self, server):
         super().__init__(server)
-        self.patroni = Patroni(self.lab, {"synchronous_mode": bool(server.synchronous),
-                                          "postgresql": {"use_pg_rewind": True}}, PARAMETERS)
+        share_archive(self.lab)
+        parameters = {name: value for name, value in PARAMETERS.items() if name != "restore_command"}
+        self.patroni = Patroni(self.lab, {
+            "synchronous_mode": bool(server.synchronous),
+            "slots": {SLOT: {"type": "logical", "database": "postgres", "plugin": "pgoutput"}},
+            "postgresql": {"use_pg_rewind": True, "use_slots": True, "parameters": {"wal_level": "logical"},
+                           "recovery_conf": {"restore_command": PARAMETERS["restore_command"]}}}, parameters)
         server.ask(wait_until_whole(self), "CREATE TABLE t (id bigint PRIMARY KEY)")
+
+    def has_copied_slot(self):
+        def has(n):
+            with contextlib.suppress(OSError):
+                return self.server.connect(f"n{n}").query(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{SLOT}'")
+            return None
+        return all(map(has, NODES))
+
+    def restart_server(self, n):
+        self.patroni.request(n, REST_PORT, "restart", {})
 
     def kill_controller(self, n):
         kill(self.lab, n, "etcd")
@@ -94,6 +127,7 @@ class WithPatroni(Machines):
     def start_software(self, n):
         # A node of the lab has so few processes that a thread of Patroni may get the number in a lock file.
         self.lab.lab("on", n, "sh", "-c", "rm -f /run/node/data/pg/postmaster.pid /run/node/data/.s.*")
+        share_archive(self.lab, (n,))
         self.start_controller(n)
         self.patroni.start_patroni(n)
 
@@ -126,7 +160,7 @@ class WithPatroni(Machines):
         roles = self.read_roles()
         with contextlib.suppress(OSError, KeyError):
             states = self.server.connect(f"n{roles['leader']}").query(
-                "SELECT state FROM pg_stat_replication WHERE NOT pg_is_in_recovery() AND replay_lsn IS NOT NULL")
+                "SELECT state FROM pg_stat_replication WHERE NOT pg_is_in_recovery() AND application_name ~ '^n.$'")
             is_protected = "sync_standby" in roles or not self.server.synchronous
             return states == ["streaming"] * 2 and is_protected and roles["leader"]
         return None
@@ -145,9 +179,72 @@ class Trial:
 
     def __init__(self, machines):
         self.machines, self.server = machines, machines.server
-        self.clients = Clients(self.server, {}, has_vip=machines.route == "vip")
         self.figures = collections.defaultdict(list)
         self.totals = collections.Counter()
+        wait_until_whole(machines)
+        self.consumers = Consumers(machines.lab)
+        wait_for("the standbys have the slot", machines.has_copied_slot, 2 * PATIENCE, 1)
+        wait_until_whole(machines)
+        if not summary.BRIEF:
+            self.figures["processor time at rest"].append(self.measure_rest())
+        self.clients = Clients(self.server, {}, has_vip=machines.route == "vip")
+
+    def count_ticks(self):
+        """Those of all processes on the machines, with the children that they have waited for."""
+        ticks = 0
+        for n in NODES:
+            for pid in self.machines.signal_all(n, 0):
+                with contextlib.suppress(OSError), open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+                    ticks += sum(map(int, file.read().rpartition(")")[2].split()[11:15]))
+        return ticks
+
+    def measure_rest(self):
+        """Returns the percentage of a core for each machine."""
+        time.sleep(REST_S / 4)
+        before = self.count_ticks()
+        time.sleep(REST_S)
+        return 100 * (self.count_ticks() - before) / os.sysconf("SC_CLK_TCK") / REST_S / len(NODES)
+
+    def gap(self, n, seconds):
+        self.machines.partition(n)
+        time.sleep(seconds)
+        Machines.end_partition(self.machines)
+
+    def fill(self, n):
+        sessions = []
+        deadline = uptime() + STRAIN_S
+        while uptime() < deadline:
+            try:
+                sessions.append(self.server.connect(f"n{n}"))
+            except OSError:
+                time.sleep(0.1)
+
+    def overload(self, n):
+        """Each new connection waits for longer than a check does, while the sessions go on."""
+        session = self.server.connect(f"n{n}")
+        for change, seconds in ("SET pre_auth_delay = 4", STRAIN_S), ("RESET pre_auth_delay", 0):
+            with contextlib.suppress(OSError):  # A failover ends the session.
+                session.query(f"ALTER SYSTEM {change}")
+                session.query("SELECT pg_reload_conf()")
+            time.sleep(seconds)
+
+    def crash_backend(self, n):
+        pid = self.server.connect(f"n{n}").query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")[0]
+        self.machines.lab.lab("on", n, "sh", "-c", f"kill -KILL {pid}")
+
+    def endure(self, what, event, has_leader=False):
+        def harmless(n):
+            event(n)
+            time.sleep(CALM_S)
+        old = wait_until_whole(self.machines)
+        _, lost = self.measure(what, harmless, has_leader)
+        self.totals["needless failovers"] += wait_until_whole(self.machines) != old
+        self.totals["rows lost needlessly"] += lost
+
+    def check_consumers(self):
+        rows = self.server.rows_on(wait_until_whole(self.machines))
+        self.totals["rows that the subscriber lacks"] = self.consumers.count_missing("subscriber", rows)
+        self.totals["rows that a recovery lacks"] = self.consumers.count_unrecovered(rows)
 
     def await_rows(self, count=5, other_than=None):
         begin = uptime()
@@ -213,12 +310,20 @@ class Trial:
         events = [(f"{what}{', leader' * has_leader}", event, has_leader) for has_leader in (False, True)
                   for what, event in (("power loss", self.power_loss), ("cut off", self.partition))]
         events += [("switchover", self.machines.switch_over), ("server killed", self.server.kill)] * SHORT_RUNS
+        events += [("switchover", self.machines.switch_over)] * SHORT_RUNS
         events.append(("controllers killed", self.kill_controllers))
+        harmless = [*((f"gap of {s} s", functools.partial(self.gap, seconds=s), True) for s in GAPS_S),
+                    (f"gap of {GAPS_S[-1]} s", functools.partial(self.gap, seconds=GAPS_S[-1])),
+                    ("overload", self.overload), ("no free connection", self.fill),
+                    ("crash recovery", self.crash_backend), ("restart", self.machines.restart_server)]
+        for arguments in [] if summary.BRIEF else harmless:
+            self.endure(*arguments)
         for what, *arguments in events[:1] if summary.BRIEF else events:
             outage_s, lost = self.measure(what, *arguments)
             self.figures[what].append(outage_s)
             self.totals["rows lost"] += lost
         if not summary.BRIEF:
+            self.check_consumers()
             # Patroni without a watchdog loses rows here for as long as the test lasts, so it is not charged with them.
             _, lost = self.measure("node program killed", self.partition_without_node_program, is_last=True)
             self.totals["rows lost"] += lost * self.server.synchronous

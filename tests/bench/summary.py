@@ -66,10 +66,12 @@ def compare_databases() -> list[Measure]:
     def list_goals(share: float, rows: float) -> list[tuple[str, str, float | None]]:
         return [*((f"{what}{where}", "s", share) for what in ("power loss", "cut off") for where in ("", ", leader")),
                 ("switchover", "s", 1), ("server killed", "s", 1), ("controllers killed", "s", None),
-                ("failed writes", "", 0), ("rows lost", "", rows), ("second primary's rows", "", 0)]
+                ("failed writes", "", 0), ("rows lost", "", rows), ("second primary's rows", "", 0),
+                ("needless failovers", "", 0), ("rows lost needlessly", "", 0), ("processor time at rest", "%", 1),
+                ("rows that the subscriber lacks", "", 0), ("rows that a recovery lacks", "", 0)]
     return [Measure("bench-databases", f"PostgreSQL, {mode}: {what}", unit, f"Ephor, {mode}: {what}", "Patroni",
                     f"Patroni, {mode}: {what}", goal)
-            for mode, goals in (("sync", list_goals(0.2, 0)), ("async", list_goals(0.333, 0.99)))
+            for mode, goals in (("sync", list_goals(0.4, 0)), ("async", list_goals(0.4, 1)))
             for what, unit, goal in goals]
 
 

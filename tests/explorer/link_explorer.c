@@ -19,7 +19,7 @@
 enum { X_MS = 300, TICK_MS = 50, PROBE_MS = 100, LEASE_MS = 1000, START_MS = 10000 };
 enum { SERVED_MS = 3000, DEFAULT_EVENTS = 3, EVENTS_MAX = 6 };
 enum { GATEWAY, CABLE, HANG = CABLE + 2, POWER = HANG + 2, FAULTS = POWER + 2 };
-enum { PAUSES = 5, STARTS = 3 * 2 * 2 };
+enum { PAUSES = 5, STARTS = 4 * 2 * 2, PROOF_MS = 1000 };
 
 static const char *const fault_names[FAULTS] = {"gateway", "cable 1", "cable 2", "hang 1",
                                                 "hang 2",  "power 1", "power 2"};
@@ -30,8 +30,8 @@ struct controller {
     struct beacon_probe probe; /* asked_ms is 0 between probes. */
     struct beacon unread;      /* controller 0: there is none */
     uint32_t weight;
-    int64_t phase_ms, lease_ms, wait_ms;
-    bool is_sole, was_unanswered;
+    int64_t phase_ms, lease_ms, wait_ms, takeover_ms;
+    bool is_sole, was_unanswered, has_proof;
 };
 
 struct world {
@@ -127,7 +127,19 @@ static void take_over(int i)
         check(!owns(1 - i), "LEADER-FRESH", "the other controller still extends leases");
     }
     c->is_sole = true;
+    c->view.is_unproven = verdict != BEACON_STAND_IN && c->view.proof_ms != 0;
+    c->takeover_ms = world.now_ms;
     c->wait_ms = i == 0 ? 0 : world.now_ms + LEASE_MS;
+}
+
+static void prove(int i)
+{
+    struct controller *c = &world.controllers[i];
+    if (!c->view.is_unproven || !owns(i) || !beacon_has_proof(&c->view, c->takeover_ms, X_MS))
+        return;
+    check(!world.controllers[1 - i].has_proof, "DATA-FIRST", "both may change the primary");
+    c->has_proof = true;
+    c->view.is_unproven = false;
 }
 
 /* The node's own probe ends some time before it acquires, so it is no substitute for the rule. */
@@ -138,7 +150,8 @@ static void lease(int i)
     if (c->is_sole && c->view.outranked_ms != 0) {
         c->lease_ms = 0;
     } else if (world.now_ms < c->lease_ms) {
-        if (c->is_sole ? beacon_lets_sole_voter_extend(&c->view) : owns(i))
+        if (c->is_sole ? world.now_ms < beacon_sole_voter_extends_until_ms(&c->view, X_MS)
+                       : owns(i))
             c->lease_ms = world.now_ms + LEASE_MS;
     } else if ((c->is_sole || i == 0) && owns(i) && world.now_ms >= c->wait_ms) {
         check(world.was_cut || !world.controllers[1 - i].is_sole || !owns(1 - i), "ONE-HOLDER",
@@ -156,6 +169,7 @@ static void pass_time(int64_t ms)
                 continue;
             receive(i);
             take_over(i);
+            prove(i);
             lease(i);
             if (world.now_ms % PROBE_MS == world.controllers[i].phase_ms)
                 ask(i);
@@ -173,8 +187,11 @@ static void play(int event)
     world.was_cut |= fault == CABLE || fault == CABLE + 1;
     if (fault >= POWER) {
         struct controller *c = &world.controllers[fault - POWER];
-        *c = (struct controller){
-            .weight = c->weight, .phase_ms = c->phase_ms, .is_sole = c->is_sole};
+        *c = (struct controller){.view = {.is_unproven = c->view.is_unproven},
+                                 .weight = c->weight,
+                                 .phase_ms = c->phase_ms,
+                                 .is_sole = c->is_sole,
+                                 .has_proof = c->has_proof};
     }
     pass_time(pauses_ms[event % PAUSES]);
 }
@@ -187,16 +204,18 @@ static void check_service(void)
           "no machine answers");
 }
 
-/* They have just had contact, or they boot with one or two sole voters. */
+/* They have just had contact, with or without time for a proof, or they boot with one or two sole
+ * voters. */
 static void set_up(void)
 {
-    int sole_voters = start / 4;
+    int sole_voters = start / 4 % 3;
     world = (struct world){.now_ms = START_MS};
     world.controllers[1].weight = (uint32_t)start % 2;
     world.controllers[1].phase_ms = start / 2 % 2 == 0 ? 0 : TICK_MS;
     world.controllers[0].lease_ms = sole_voters == 0 ? START_MS + LEASE_MS : 0;
     for (int i = 0; i < 2; i++) {
         world.controllers[1 - i].is_sole = i < sole_voters;
+        world.controllers[i].view.proof_ms = start / 4 == 3 ? PROOF_MS : 0;
         if (sole_voters == 0)
             beacon_note_contact(&world.controllers[i].view, START_MS, X_MS);
     }

@@ -402,7 +402,7 @@ TEST(a_second_crash_within_a_minute_moves_the_service, .rows = 2)
     ck_assert_int_eq(restarts(ON_N1), 2 - _i);
 }
 
-TEST(a_forecast_restarts_the_active_member_without_waiting)
+TEST(a_forecast_restarts_the_active_member_as_soon_as_the_standby_works)
 {
     const struct forecast forecast = {.wishes = {{FORECAST_FAIL, 0, 1}, {FORECAST_FAIL, 0, 0}},
                                       .count = 2,
@@ -410,7 +410,7 @@ TEST(a_forecast_restarts_the_active_member_without_waiting)
     begin();
     ck_assert(forecast_run(b.core, &forecast, &b.effects, NULL, NULL));
     int64_t at_ms = core_member_more(b.core, core_member(b.core, ON_N1))->restarts.at_ms[0];
-    ck_assert_int_lt(at_ms, core_member(b.core, ON_N2)->since_ms);
+    ck_assert_int_eq(at_ms, core_member(b.core, ON_N2)->since_ms);
 }
 
 static enum dependency_kind tie_kind;

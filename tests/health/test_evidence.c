@@ -141,6 +141,29 @@ TEST(the_second_restart_spares_a_warm_up, .rows = COUNT_OF(warm_ups))
     ck_assert_uint_eq(spared_s(), warm_ups[_i].spared_s);
 }
 
+TEST(errors_that_came_before_the_restart_are_no_warm_up)
+{
+    draft.members[0][1] = 0;
+    begin();
+    fails(ON_N1, CAUSE_WRONG);
+    bench_done(&b, ORDER_RESTART, "n1");
+    bench_wait(&b, 31000);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(spared_s(), 0);
+}
+
+TEST(the_active_member_waits_for_a_standby_that_has_failed_just_before)
+{
+    begin();
+    fails(ON_N2, CAUSE_WRONG);
+    bench_done(&b, ORDER_RESTART, "n2");
+    fails(ON_N2, CAUSE_REFUSED);
+    fails(ON_N1, CAUSE_WRONG);
+    bench_wait(&b, 10000);
+    fails(ON_N1, CAUSE_WRONG);
+    ck_assert_uint_eq(restarts(ON_N1), 0);
+}
+
 TEST(a_short_error_of_all_members_restarts_none)
 {
     begin();
@@ -422,6 +445,16 @@ TEST(the_other_node_is_checked_before_a_plugin_moves_a_working_service, .rows = 
         fails(SECOND, CAUSE_WRONG);
     bench_wait(&b, 3000);
     ck_assert_int_eq(leaves("n1"), !_i);
+}
+
+TEST(a_node_is_checked_again_when_the_other_one_recovers_first)
+{
+    begin_with(add_plugins_of_nodes);
+    fails(SECOND, CAUSE_WRONG);
+    fails(FIRST, CAUSE_WRONG);
+    bench_wait(&b, 30000);
+    passes(SECOND);
+    ck_assert(!leaves("n1") && verdict_is_outdated(b.core, FIRST));
 }
 
 TEST(a_requested_restart_leaves_time_for_a_slow_start)

@@ -1,8 +1,9 @@
-"""The random rounds of database_rounds.py without fence devices: synchronous services detach their standbys, and
-asynchronous ones lease the role. The three machines are also the controllers, and clients write wherever they can.
+"""The random rounds of database_rounds.py without fence devices: services lease the role, and synchronous ones also
+detach their standbys. The three machines are also the controllers, and clients write wherever they can.
 
     ONE-PRIMARY  once a new primary has acknowledged a write, no earlier one acknowledges a write that is sent later
     DATA-FIRST   as there. The journal also reports no loss beyond max_lag, and what PostgreSQL's rejoin has discarded
+    PATIENT      a gap that is shorter than the patience causes no promotion
     NO-PERSON    clients write again while the fault lasts, unless it is brief or meets a second problem. The test
                  accepts no loss, and starts no server that Ephor has stopped"""
 import bisect
@@ -20,7 +21,9 @@ from replicated_mysql import Mysql
 from replicated_redis import Valkey
 from scenario import HASTY, scenario
 
-BRIEF_MAX_S = 7  # The repair of a brief fault meets any stage of the failover.
+PATIENCE_S = 5
+GAP_MAX_S = PATIENCE_S - 2
+BRIEF_MAX_S = PATIENCE_S + 5  # The repair of a brief fault meets any stage of the failover.
 
 
 def lag(rounds, primary, standby):
@@ -179,8 +182,22 @@ class UnfencedRounds(Rounds):
         reported = sum(map(int, re.findall(r"discarded .*?(\d+) transaction", text)))
         claim(lost <= reported, f"DATA-FIRST: {lost} rows are missing, but rejoin reported {reported} transactions")
 
+    def ride_out_gap(self):
+        def count_promotions():
+            return sum(len(self.events(n, "promote")) for n in NODES)
+        before, seconds = count_promotions(), random.uniform(0.5, GAP_MAX_S)
+        self.machines.partition(self.primary)
+        time.sleep(seconds)
+        self.machines.end_partition()
+        since = uptime() + PATIENCE_S - seconds + 2
+        self.await_clients(lambda: self.is_writing(since))
+        claim(count_promotions() == before, f"PATIENT: a gap of {seconds:.1f} s has interrupted the primary")
+
     def play(self, acts, has_fault):
         self.wait_until_whole()
+        if random.random() < 0.25:
+            self.ride_out_gap()
+            self.wait_until_whole()
         # A session on a lagging standby may have begun with the synchronous_commit of an earlier round.
         with self.clients_paused():
             pass
@@ -211,9 +228,8 @@ class UnfencedRounds(Rounds):
 
 def fencing_settings(port, synchronous):
     """Returns the settings for the service, and those for its group replication."""
-    if synchronous:
-        return "", f"synchronous = {synchronous}; detach = {command('detach')};"
-    return f'fencing = "lease"; role_lease : {{ ports = [ {port} ]; stop = {command("halt")}; }};', ""
+    return (f'fencing = "lease"; role_lease : {{ ports = [ {port} ]; stop = {command("halt")}; }};',
+            f"synchronous = {synchronous}; detach = {command('detach')};" if synchronous else "")
 
 
 def add_unfenced_rounds(kind, synchronous, count):
@@ -221,11 +237,11 @@ def add_unfenced_rounds(kind, synchronous, count):
         UnfencedRounds(kind(lab, synchronous)).run(count)
     function.__name__ = f"real_database_{kind.name}_unfenced_rounds_with_{'detach' if synchronous else 'lease'}"
     service, replication = fencing_settings(kind.port, synchronous)
-    replication += f' interval = "2s"; catch_up = "3s"; max_lag = {kind.max_lag}; {kind.replication}'
+    replication += f' patience = "{PATIENCE_S}s"; interval = "2s"; catch_up = "3s"; max_lag = {kind.max_lag}; {kind.replication}'
     changes = (*edits(kind.port, replication), ('interval = "300ms"', 'interval = "1s"'),
                ("checkers = 1;", 'checkers = 1; canaries = [ "10.77.0.50" ];'))
     scenario(settings=f"{HASTY} flaps_max = 0; {service}", edits=changes, settle=False, nodes=3, controllers=3,
-             patient=False, seconds=20 + count * ROUND_S, needs=kind.needs, tier="slow")(function)
+             patient=False, seconds=20 + count * (ROUND_S + PATIENCE_S), needs=kind.needs, tier="slow")(function)
 
 
 for server, full in ((Postgres, 100), (Mysql, 25), (Valkey, 25)):

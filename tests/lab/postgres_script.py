@@ -61,9 +61,9 @@ class Members:
         return [LAB, "on", str(n), "/run/node/db", "-f", "/run/node/db.conf", *words]
 
     def attempt(self, n, *words):
-        done = subprocess.run(self.command(n, *words), env=self.lab.env, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=2 * PATIENCE, check=False)
-        return done.returncode, done.stdout
+        done = subprocess.run(self.command(n, *words), env=self.lab.env, capture_output=True, text=True,
+                              timeout=2 * PATIENCE, check=False)
+        return done.returncode, done.stdout + done.stderr
 
     def run(self, n, *words):
         status, output = self.attempt(n, *words)
@@ -189,6 +189,7 @@ def demote_ends_a_pending_promotion(m):
         promote.wait()
     m.run(2, "demote")
     del report  # closes its session
+    m.server.start(2)
     wait_for("n2 has replayed all", lambda: m.ask(2, """SELECT NOT pg_is_in_recovery() OR EXISTS (
         SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryRetrieveRetryInterval')""") == ["t"], PATIENCE)
     claim(m.run(2, "position").startswith("standby"), "n2 has become a primary")
@@ -198,7 +199,7 @@ def demote_ends_a_pending_promotion(m):
 def two_promotions_from_one_place_are_told_apart(m):
     def identity(n):
         return re.findall(r" 2@\d+/(\w+):0", m.run(n, "position"))
-    m.lab.lab("on", 1, "/run/node/server", "stop")
+    m.run(1, "demote")
     for n, count in ((2, 3), (3, 500)):
         m.run(n, "promote")
         m.insert(n, 1000 * n, 1000 * n + count)
@@ -292,7 +293,7 @@ def a_former_primary_cannot_divert_a_standby_during_its_rejoin(m):
     programs = leave_out_program(m, 3, "psql")
     write(m.lab, 3, "bin/psql", f"""#!/bin/sh
         sql=$(cat)
-        [ "${{sql%%;*}}" != "ALTER SYSTEM SET primary_conninfo = :'conninfo'" ] || {programs}/psql -Xq \\
+        [ "${{sql%%application_name=*}}" != 'ALTER SYSTEM SET primary_conninfo = $text$' ] || {programs}/psql -Xq \\
             -h 10.77.0.11 -U postgres -c 'SET synchronous_commit = local' -c 'INSERT INTO t VALUES (1)'
         printf '%s\\n' "$sql" | {programs}/psql "$@"
         """, 0o755)
@@ -367,10 +368,12 @@ def the_data_directory_of_another_server_is_refused(m):
 
 
 @case
-def demote_writes_a_checkpoint_first_and_checks_its_result(m):
+def demote_writes_a_checkpoint_first_and_rejoin_checks_its_start(m):
     m.set(1, 'start_server() { rm "$data/standby.signal"; /run/node/server start; }')
     os.truncate(m.lab.path("n1", "data", "pg.log"), 0)
-    m.fails(1, ("demote",), "it has started as a primary again")
+    m.run(1, "demote")
+    m.run(2, "promote")
+    m.fails(1, to(2), "it has started as a primary again")
     claim(re.search("(?s)checkpoint complete.*fast shutdown request", m.read(1, "data/pg.log")), "no checkpoint")
 
 
@@ -385,7 +388,9 @@ def a_server_in_a_unit_needs_its_service_manager(m):
              "stop_server() { echo stop >>/run/node/data/calls; false; }")
     m.run(1, "verify")
     m.run(1, "demote")
-    claim(m.read(1, "data/calls").split() == ["stop", "stop", "start"], "the manager missed the immediate stop")
+    claim(m.read(1, "data/calls").split() == ["stop", "stop"], "the manager missed the immediate stop")
+    m.run(1, "promote")
+    claim(m.read(1, "data/calls").split()[2:] == ["start"], "the manager missed the start")
 
 
 @case

@@ -26,7 +26,8 @@ def command(verb):
 
 
 def edits(port, replication=""):
-    """web runs on three nodes, and /run/node/db has its commands."""
+    """web runs on three nodes, and /run/node/db has its commands. Only scenarios about the patience wait for it."""
+    replication += "" if "patience" in replication else ' patience = "0s";'
     return (('checks = [ "ping", "load" ]; };', "};"),
             ("nodes : {", 'nodes : { n3 : { address = "10.77.0.13"; };'),
             ("priority = 50; }", 'priority = 50; }, { node = "n3"; priority = 10; }'),

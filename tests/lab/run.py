@@ -73,6 +73,7 @@ import postgres_moves  # noqa: E402,F401
 import postgres_rounds  # noqa: E402,F401
 import postgres_script  # noqa: E402,F401
 import postgres_setup  # noqa: E402,F401
+import postgres_upkeep  # noqa: E402,F401
 import predictions  # noqa: E402,F401
 import promises  # noqa: E402,F401
 import quorum  # noqa: E402,F401

@@ -220,6 +220,30 @@ TEST(the_gateway_alone_does_not_finish_a_move_without_a_primary, .rows = 2)
     ck_assert_int_eq(data_hold_applies(b.core, 0), _i == 1);
 }
 
+static const struct proof {
+    uint32_t patience_ms;
+    bool is_stale, has_rival, awaits_proof, stays_held;
+} proofs[] = {
+    {2 * PROOF_MS, .awaits_proof = true},
+    {2 * PROOF_MS - 1, .awaits_proof = false},
+    {2 * PROOF_MS, .is_stale = true, .stays_held = true},
+    {2 * PROOF_MS, .has_rival = true, .awaits_proof = true, .stays_held = true},
+};
+
+TEST(a_patient_service_waits_for_the_proof_of_a_takeover, .rows = COUNT_OF(proofs))
+{
+    const struct proof *row = &proofs[_i];
+    struct decision d = {.wake_ms = NEVER_MS};
+    replication_of(b.core, 0)->patience_ms = row->patience_ms;
+    PART(.is_presumed = !row->is_stale, .is_stale = row->is_stale, .uses_beacons = true);
+    ck_assert_int_eq(data_hold_decides(b.core, 0, NULL, &d) && d.rule == RULE_PATIENCE,
+                     row->awaits_proof);
+    if (row->has_rival)
+        PART(.has_rival = true);
+    PART(.is_proven = true);
+    ck_assert_int_eq(data_hold_applies(b.core, 0), row->stays_held);
+}
+
 TEST(a_stake_counts_from_the_decision_and_belongs_to_its_author)
 {
     PART();

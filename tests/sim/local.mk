@@ -44,6 +44,7 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/node_session.c orchestrator/actor/node_standing.c orchestrator/actor/outbox.c \
 	orchestrator/actor/node_orders.c \
 	orchestrator/actor/pending_orders.c orchestrator/actor/state.c \
+	orchestrator/actor/upkeep.c \
 	orchestrator/actor/positions.c orchestrator/actor/identity.c orchestrator/actor/login_test.c \
 	orchestrator/actor/login_attempt.c orchestrator/sys/ssh/known_index.c orchestrator/sys/ssh/known_hosts.c \
 	orchestrator/actor/providers/provider_call.c orchestrator/actor/providers/provider_reply.c orchestrator/actor/providers/provider_validation.c \

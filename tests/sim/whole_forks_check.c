@@ -5,9 +5,9 @@
  *   ONE-PRIMARY       A primary that takes clients has all acknowledged writes, except those that a
  *                     promotion has given up, or that a person has put at stake by --accept-loss.
  *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made
- *                     after a takeover that its history lacks. A rejoin discards only what was
- *                     given up. Each policy and request is in the last history, or in a report.
- *   ACTS-IF-POSSIBLE  With beacons, s2 serves if a sound machine has had the gateway for 10 s. */
+ *                     after a proven takeover that its history lacks. A rejoin discards only what
+ * was given up. Each policy and request is in the last history, or in a report. ACTS-IF-POSSIBLE
+ * With beacons, s2 serves if a sound machine has had the gateway for 10 s. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "tests/sim/whole_forks.h"
@@ -99,8 +99,14 @@ void whole_forks_check_write(const struct whole_node *node, struct whole_write *
 {
     struct whole *whole = node->whole;
     struct whole_database *db = whole->database;
-    /* What is written during a power-off is at stake in any failover. */
-    write->takeovers = whole->world->now_us <= node->doomed_us ? 0 : takeovers_for(node);
+    /* What is written during a power-off is at stake in any failover. So is what a controller keeps
+     * serving before its takeover is proven, because the other one cannot tell that from a power
+     * loss. */
+    const struct whole_controller *c = &whole->controllers[node->who];
+    bool is_unproven =
+        whole_controller_is_usable(c) && whole_machine_of(c)->core->parting.proof_ms != 0;
+    write->takeovers =
+        whole->world->now_us <= node->doomed_us || is_unproven ? 0 : takeovers_for(node);
     write->is_contested = whole->forks->accepts_loss[node->index];
     for (uint32_t i = 0; i < db->write_count; i++) {
         if (!lacks(node, i))

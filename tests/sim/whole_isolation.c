@@ -262,7 +262,8 @@ static void expect_replacement(struct whole_node *lost)
     lose(lost);
     uint32_t life = lost->life; /* Its watchdog may bring it back. */
     bool is_served = false;
-    for (int ms = 0; ms < REPLACED_MS && goes_on(whole) && !is_served; ms += STEP_MS) {
+    int64_t limit_ms = REPLACED_MS + whole_policy_patience_ms(whole);
+    for (int ms = 0; ms < limit_ms && goes_on(whole) && !is_served; ms += STEP_MS) {
         run_for(whole, STEP_MS);
         const struct whole_node *server = whole_isolation_server(whole);
         is_served =

@@ -20,9 +20,9 @@ static void lose_leader(struct age gap)
 /* The new leader has read the primary itself, and it does not answer any more. */
 static void report_own_reading(const char *written, int64_t age_ms)
 {
-    const struct member_position members[] = {{"n1", "", "exit 1", written, age_ms},
-                                              {"n2", "standby 100", "", "", 0},
-                                              {"n3", "standby 100", "", "", 0}};
+    const struct member_position members[] = {{"n1", "", "exit 1", written, age_ms, 0, "", false},
+                                              {"n2", "standby 100", "", "", 0, 0, "", false},
+                                              {"n3", "standby 100", "", "", 0, 0, "", false}};
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
                                  .positions = {b.core->leader, "web", 0, 0, members, 3, 0}});
 }

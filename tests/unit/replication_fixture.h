@@ -29,15 +29,24 @@ static inline void replicate(struct core *core)
                                                         .rejoin_timeout_ms = 9000};
 }
 
+/* The next reports say this of the members. Each test has a process of its own. */
+static enum server_state servers[3];
+static bool excluded[3];
+
 /* "": that member does not answer. */
 static inline void report_for(uint64_t order, const char *n1, const char *n2, const char *n3)
 {
     const char *const texts[] = {n1, n2, n3};
     struct member_position members[3];
     for (int i = 0; i < 3; i++)
-        members[i] = (struct member_position){
-            draft.node_names[i], texts[i], texts[i][0] == '\0' ? "exit 1" : "",
-            text_starts_with(texts[i], "standby") ? "" : texts[i], 0};
+        members[i] = (struct member_position){draft.node_names[i],
+                                              texts[i],
+                                              texts[i][0] == '\0' ? "exit 1" : "",
+                                              text_starts_with(texts[i], "standby") ? "" : texts[i],
+                                              0,
+                                              servers[i],
+                                              "so it says",
+                                              excluded[i]};
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
                                  .positions = {b.core->leader, "web", order, 0, members, 3, 0}});
 }

@@ -354,7 +354,7 @@ TEST(test_an_incomplete_last_record_is_no_loss)
 
 TEST(test_a_reading_from_before_the_election_is_no_loss)
 {
-    const struct member_position older = {"n1", "primary 99", "", "primary 98", 3000};
+    const struct member_position older = {"n1", "primary 99", "", "primary 98", 3000, 0, "", false};
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_leader(&b, 1);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
@@ -365,7 +365,7 @@ TEST(test_a_reading_from_before_the_election_is_no_loss)
 /* The same report is a loss in the second case, in which it is from the current term. */
 TEST(test_a_report_from_an_earlier_term_is_no_loss, .rows = 2)
 {
-    const struct member_position older = {"n1", "primary 99", "", "primary 99", 0};
+    const struct member_position older = {"n1", "primary 99", "", "primary 99", 0, 0, "", false};
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_leader(&b, 1);
     bench_wait(&b, 1000);
@@ -378,8 +378,9 @@ TEST(test_a_report_from_an_earlier_term_is_no_loss, .rows = 2)
 /* Core time stood still without a leader, so the reading seems older than the one in the log. */
 TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
 {
-    const struct member_position members[] = {{"n1", "", "exit 1", "primary 900", 3000},
-                                              {"n2", "standby 100", "", "", 0}};
+    const struct member_position members[] = {
+        {"n1", "", "exit 1", "primary 900", 3000, 0, "", false},
+        {"n2", "standby 100", "", "", 0, 0, "", false}};
     begin(0, "primary 100", "standby 100", "standby 100");
     bench_leader(&b, 1);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
@@ -392,10 +393,10 @@ TEST(test_a_new_leader_adds_the_writes_that_only_it_has_read)
 TEST(test_a_new_leader_adds_the_first_writes_after_a_promotion, .rows = 2)
 {
     const struct member_position members[] = {
-        {"n3", "standby 100", "", "", 0},
-        {"n2", "", "exit 1", "primary 900", 3000},
-        {"n3", "standby 100", "", "", 0},
-        {"n2", "primary 100", "", "primary 900", 3000},
+        {"n3", "standby 100", "", "", 0, 0, "", false},
+        {"n2", "", "exit 1", "primary 900", 3000, 0, "", false},
+        {"n3", "standby 100", "", "", 0, 0, "", false},
+        {"n2", "primary 100", "", "primary 900", 3000, 0, "", false},
     };
     begin(0, "primary 100", "standby 100", "standby 100");
     crash();
@@ -423,7 +424,8 @@ static const struct {
 
 TEST(test_a_reading_from_an_earlier_time_as_the_primary_is_no_loss, .rows = COUNT_OF(undated))
 {
-    const struct member_position old = {"n2", "", "exit 1", "primary a:900", undated[_i].age_ms};
+    const struct member_position old = {"n2", "", "exit 1", "primary a:900", undated[_i].age_ms,
+                                        0,    "", false};
     begin(0, "primary a:100", "standby a:100", "standby a:100");
     if (undated[_i].has_old_rules)
         b.core->rules = RULES_HEALTH - 1;

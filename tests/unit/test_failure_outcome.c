@@ -308,9 +308,9 @@ TEST(test_a_synchronous_primary_needs_one_of_two_standbys)
 TEST(test_a_primary_that_cannot_commit_is_already_down)
 {
     static const char stuck[] = "primary synchronous=1 5\nconfirming=0";
-    const struct member_position members[] = {{"n1", stuck, "", stuck, 0},
-                                              {"n2", "standby 5", "", "", 0},
-                                              {"n3", "standby 5", "", "", 0}};
+    const struct member_position members[] = {{"n1", stuck, "", stuck, 0, 0, "", false},
+                                              {"n2", "standby 5", "", "", 0, 0, "", false},
+                                              {"n3", "standby 5", "", "", 0, 0, "", false}};
     open_database(3);
     bench_take(&b, (struct fact){.kind = FACT_POSITIONS,
                                  .positions = {b.core->leader, "web", 0, 0, members, 3, 0}});

@@ -261,8 +261,9 @@ static bool is_replication_blamed(const char *standby_position)
 {
     static const struct forecast nothing;
     struct simulation s = {.core = machine.core, .forecast = &nothing, .effects = &effects};
-    const struct member_position positions[] = {{"n0", "primary 100", "", "primary 100", 0},
-                                                {"n1", standby_position, "", "", 0}};
+    const struct member_position positions[] = {
+        {"n0", "primary 100", "", "primary 100", 0, 0, "", false},
+        {"n1", standby_position, "", "", 0, 0, "", false}};
     const struct finding like = {.result = OUTCOME_DOWN, .setting = BLAME_REPLICATION};
     struct analysis analysis = {.core = machine.core, .deadline_ms = NEVER_MS};
     simulation_take(

@@ -1,5 +1,6 @@
 /* Rolls of a replicated service. The fixture aborts if there are ever two primaries, or if a rejoin
  * and the command run on one node at once. */
+#include "orchestrator/core/replication/patience.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/roll_steps.h"
 
@@ -165,7 +166,7 @@ TEST(a_failover_during_the_command_is_followed_afterwards)
     ck_assert(request(ROLL_VERB(START), "n5"));
     run_until(0, ROLL_PHASE(COMMAND));
     w.nodes[3].is_broken = true;
-    pass(10000);
+    pass(DEFAULT_PATIENCE_MS + 10000);
     ck_assert_int_eq(db_primary(), 4);
     w.nodes[3].is_broken = false;
     pass(REJOIN_OF_MOVE_MS);

@@ -341,7 +341,8 @@ static void add_service_checks(struct build *build, const Ephor__Service *servic
 /* from: NULL for one that says nothing of itself. */
 static bool is_written_as(const struct conf_scope *scope, const char *name, uint32_t value)
 {
-    return conf_setting(scope, name)->file != NULL && conf_setting_u32(scope, name) == value;
+    const struct conf_value *setting = conf_setting(scope, name);
+    return setting != NULL && setting->file != NULL && conf_setting_u32(scope, name) == value;
 }
 
 static Ephor__Service *build_service(struct build *build, const struct conf_value *from)
@@ -353,6 +354,10 @@ static Ephor__Service *build_service(struct build *build, const struct conf_valu
     fill_settings(service, &scope);
     if (from == NULL || from->parent == conf_doc_map(build->doc, "services"))
         service->written_budgets =
+            (is_written_as(&scope, "restart_grace", DEFAULT_GRACE_MS) ||
+                     is_written_as(&scope, "restart_grace", AGENT_GRACE_MS)
+                 ? WRITTEN_GRACE
+                 : 0) |
             (is_written_as(&scope, "restart_tries", DEFAULT_TRIES) ? WRITTEN_TRIES : 0) |
             (is_written_as(&scope, "restart_budget", DEFAULT_RESTARTS) ? WRITTEN_RESTARTS : 0) |
             (is_written_as(&scope, "moves_max", DEFAULT_MOVES) ? WRITTEN_MOVES : 0) |

@@ -2,6 +2,7 @@
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/core/limits.h"
+#include "orchestrator/core/replication/patience.h"
 
 #define PREFIX "services.*.replication"
 
@@ -36,11 +37,40 @@ static void check_detach(struct conf_issues *issues, const struct conf_scope *se
         conf_warn(issues, detach, "has no effect with fencing = \"required\"");
 }
 
+/* Returns the bits of the members with promote = false. */
+static uint32_t find_unpromotable(struct conf_doc *doc, const struct conf_value *service)
+{
+    const struct conf_value *members = conf_value_child(service, "members");
+    uint32_t bits = 0, bit = 1;
+    for (const struct conf_value *m = members == NULL || members->is_bad ? NULL : members->first;
+         m != NULL && bit != 0; m = m->next, bit <<= 1U) {
+        if (m->is_bad || (m->count == 1 && m->bases == NULL))
+            continue;
+        struct conf_scope scope = conf_scope_of(doc, "services.*.members[]", m);
+        bits |= conf_setting_bool(&scope, "promote") ? 0 : bit;
+    }
+    return bits;
+}
+
+static void check_promotable(struct conf_issues *issues, struct conf_doc *doc,
+                             struct conf_value *service, bool is_replicated)
+{
+    uint32_t bits = find_unpromotable(doc, service);
+    struct conf_value *members = conf_value_child(service, "members");
+    if (bits != 0 && !is_replicated)
+        conf_issue(issues, members, NULL,
+                   "promote = false needs the group replication; leave that member out instead");
+    else if (bits != 0 && (size_t)__builtin_popcount(bits) == members->count)
+        conf_issue(issues, members, NULL,
+                   "all have promote = false; at least one must be promoted");
+}
+
 void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
                             struct conf_value *service)
 {
     static const char *const roles[] = {"promote", "demote"};
     struct conf_value *group = conf_value_child(service, "replication");
+    check_promotable(issues, doc, service, group != NULL);
     if (group == NULL || group->is_bad)
         return;
     struct conf_scope scope = conf_scope_of(doc, "services.*", service);
@@ -52,7 +82,11 @@ void conf_rules_replication(struct conf_issues *issues, struct conf_doc *doc,
     check_command(issues, group, "position");
     check_command(issues, group, "rejoin");
     check_command(issues, group, "verify");
+    check_command(issues, group, "maintain");
     check_detach(issues, &scope, group, copies);
+    if (conf_value_child(group, "maintain") != NULL && conf_value_child(group, "rejoin") == NULL)
+        conf_issue(issues, group, "rejoin",
+                   "is missing; standbys that maintain excludes need it to confirm commits again");
     for (size_t i = 0; i < 2 && !conf_setting_bool(&scope, "promotable"); i++)
         if (conf_value_child(service, roles[i]) == NULL)
             conf_issue(issues, service, roles[i],
@@ -85,6 +119,13 @@ static Ephor__Replication *build_replication(struct conf *conf, const struct con
         r->verify = conf_build_action(conf, PREFIX ".verify", conf_value_child(group, "verify"));
     if (conf_value_child(group, "detach") != NULL)
         r->detach = conf_build_action(conf, PREFIX ".detach", conf_value_child(group, "detach"));
+    if (conf_value_child(group, "maintain") != NULL)
+        r->maintain =
+            conf_build_action(conf, PREFIX ".maintain", conf_value_child(group, "maintain"));
+    uint32_t patience_ms = conf_setting_u32(&scope, "patience");
+    if (patience_ms != DEFAULT_PATIENCE_MS)
+        r->patience_ms = patience_ms > 0 ? patience_ms : 1;
+    r->unpromotable = find_unpromotable(&conf->doc, service);
     r->max_lag = (uint64_t)conf_setting_number(&scope, "max_lag");
     r->synchronous = conf_setting_u32(&scope, "synchronous");
     r->interval_ms = conf_setting_u32(&scope, "interval");

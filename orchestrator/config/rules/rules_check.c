@@ -177,7 +177,10 @@ static void check_database(struct check_rules *rules, struct conf_value *check)
 {
     static const char *const questions[] = {"database", "query", "role"};
     struct conf_value *tls = conf_value_child(check, "tls");
-    for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++)
+    const struct conf_value *type = conf_value_child(check, "type");
+    /* PostgreSQL chooses its answer to a stranger by the name of the database. */
+    size_t first = type != NULL && type->kind == CONF_STRING && strcmp(type->text, "postgres") == 0;
+    for (size_t i = first; i < sizeof(questions) / sizeof(questions[0]); i++)
         if (conf_value_child(check, questions[i]) != NULL &&
             conf_value_child(check, "user") == NULL)
             conf_issue(rules->issues, check, questions[i], "needs a user to log in as");

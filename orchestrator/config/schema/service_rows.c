@@ -91,6 +91,8 @@ const struct conf_row conf_service_rows[] = {
         .help = "The fit member with the highest priority is preferred."),
     INT("services.*.members[].capacity", 1, 1000, .fallback = "1",
         .help = "Weight of the member when VIPs are distributed (active = \"all\")."),
+    BOOL("services.*.members[].promote", .fallback = "true",
+         .help = "Whether this member of a replicated service may be promoted."),
     ARRAY("services.*.by", NAME, SERVICE_LABELS_MAX, .min = 1,
           .help = "Only in discover.*.services, and required there: labels whose values name the "
                   "service of a target."),
@@ -144,13 +146,17 @@ const struct conf_row conf_service_rows[] = {
     DURATION("services.*.replication.position.timeout", SECOND, MINUTE, .fallback = "\"5s\"",
              .help = "Time after which the position is unknown."),
     DURATION("services.*.replication.interval", 100 * MS, HOUR, .fallback = "\"2s\"",
-             .help = "Time between two readings of the positions."),
+             .help = "Time between two readings of the positions. It is at most 2s while a member "
+                     "has trouble."),
     INT("services.*.replication.max_lag", 0, INT64_C(1) << 50, .fallback = "0",
         .help = "Largest known loss that an automatic failover accepts, in the unit of the "
                 "positions. Beyond it an operator decides."),
     INT("services.*.replication.synchronous", 0, REPLICAS_MAX - 1, .fallback = "0",
         .help = "Number of standbys that confirm each write before it is acknowledged. If not 0, "
                 "a member that may lack such a write is never promoted."),
+    DURATION("services.*.replication.patience", 0, 10 * MINUTE, .fallback = "\"10s\"",
+             .help = "How long a primary may fail or be cut off before it is replaced. The leases "
+                     "of the service last at least this long."),
     DURATION("services.*.replication.catch_up", SECOND, HOUR, .fallback = "\"10s\"",
              .help = "Time that standbys get to catch up with the demoted primary, before that is "
                      "promoted again."),
@@ -174,6 +180,14 @@ const struct conf_row conf_service_rows[] = {
     COMMAND("services.*.replication.detach.command", .flags = CONF_REQUIRED,
             .help = "Program, as an absolute path, and its arguments."),
     DURATION("services.*.replication.detach.timeout", SECOND, HOUR, .fallback = "\"30s\"",
+             .help = "Time after which the command is terminated."),
+    ACTION("services.*.replication.maintain",
+           .help =
+               "Command that looks after the slots and the synchronous standbys of a member. It "
+               "receives the name of its node, and then those of the other members."),
+    COMMAND("services.*.replication.maintain.command", .flags = CONF_REQUIRED,
+            .help = "Program, as an absolute path, and its arguments."),
+    DURATION("services.*.replication.maintain.timeout", SECOND, HOUR, .fallback = "\"1m\"",
              .help = "Time after which the command is terminated."),
     ACTION("services.*.agent",
            .help = "OCF resource agent on the nodes, [ \"ocf:heartbeat:nginx\", \"name=value\" "
@@ -217,7 +231,7 @@ const struct conf_row conf_service_rows[] = {
            .help =
                "Command that the node runs when the lease ends. The default is stop or demote."),
     DURATION("services.*.role_lease.duration", 3 * SECOND, MINUTE, .fallback = "\"4s\"",
-             .help = "Length of the lease."),
+             .help = "Length of the lease. That of a replicated service is at least its patience."),
     DURATION("services.*.role_lease.grace", SECOND, 10 * MINUTE,
              .help = "Time for the stop, which a failover waits for after the lease. The default "
                      "is 1s, or 10s with a watchdog."),

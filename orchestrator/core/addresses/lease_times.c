@@ -6,6 +6,7 @@ static const int64_t margin_base_ms = 1500; /* housekeeping timer of addresses: 
 static const int64_t margin_divisor = 8;    /* and later for long lifetimes: timer wheel */
 static const int64_t silent_min_ms = 400, silent_max_ms = 1500;
 static const int64_t lines_a_lease = 5;
+static const int64_t pace_max_ms = 2500; /* This gives as many lines as an idle node gets. */
 static const int64_t rate_divisor = 100; /* rho: clock rates differ by less than 1 % */
 
 int64_t lease_margin_ms(int64_t lease_ms, bool is_guarded)
@@ -31,6 +32,11 @@ int64_t lease_silent_ms(int64_t lease_ms)
 int64_t lease_period_ms(int64_t lease_ms)
 {
     return lease_ms / lines_a_lease;
+}
+
+int64_t lease_pace_ms(int64_t lease_ms)
+{
+    return lease_ms < pace_max_ms ? lease_ms : pace_max_ms;
 }
 
 int64_t lease_until_cs(int64_t uptime_cs, int64_t lease_ms)

@@ -10,6 +10,7 @@
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/profile.h"
@@ -45,12 +46,25 @@ static uint8_t count_stretches(const struct core *core, const struct vip *vip)
     return stretches > vip->stretches ? stretches : vip->stretches;
 }
 
+/* The lifetime of an address counts in whole seconds. */
+static uint32_t patient_lease_ms(const struct core *core, const struct vip *vip, bool guards)
+{
+    uint32_t patience_ms = patience_of(core, vip->service);
+    return guards ? patience_ms : (patience_ms + 999) / 1000 * 1000;
+}
+
+bool vip_is_patient(const struct core *core, const struct vip *vip)
+{
+    return patience_of(core, vip->service) > plain_lease_ms(core, vip, vip->is_guarded);
+}
+
 static uint32_t usual_lease_ms(const struct core *core, const struct vip *vip, bool guards)
 {
     uint32_t lease_ms = plain_lease_ms(core, vip, guards);
     for (uint8_t i = 0; i < count_stretches(core, vip) && lease_ms <= LEASE_MAX_MS / 2; i++)
         lease_ms *= 2;
-    return lease_ms;
+    uint32_t patient_ms = patient_lease_ms(core, vip, guards);
+    return patient_ms > lease_ms ? patient_ms : lease_ms;
 }
 
 /* The next leader would wait out a long lease. A holder that shuts down has no use for one, and a
@@ -146,8 +160,12 @@ int64_t vip_patience_ms(const struct core *core, const struct vip *vip)
         return NEVER_MS;
     if (core_node(core, vip->holder)->has_expired && profile_short_lease_ms(core, vip) > 0)
         return 1;
-    int64_t patience_ms = (int64_t)vip->wait_ms - lease_silent_ms(vip->granted_lease_ms) -
-                          lease_period_ms(vip->granted_lease_ms);
+    int64_t patience_ms = vip->wait_ms;
+    if (vip_is_patient(core, vip)) /* A gap that is a little shorter must not start anything. */
+        patience_ms -= lease_silent_ms(lease_pace_ms(vip->granted_lease_ms));
+    else
+        patience_ms -=
+            lease_silent_ms(vip->granted_lease_ms) + lease_period_ms(vip->granted_lease_ms);
     if (core->rules >= RULES_SAFE && vip->is_guarded)
         patience_ms -= lease_margin_ms(vip->granted_lease_ms, true);
     return patience_ms > 1 ? patience_ms : 1;
@@ -202,7 +220,9 @@ void vip_grant(struct core *core, struct vip *vip, int32_t node, struct effects 
     vip_set(core, vip, VIP_GRANTED);
     uint32_t plain_ms = plain_lease_ms(core, vip, vip->is_guarded);
     char longer[48] = "";
-    if (vip->granted_lease_ms > plain_ms && controllers_stop_lease_ms(core) == 0)
+    if (vip->granted_lease_ms > plain_ms &&
+        vip->granted_lease_ms != patient_lease_ms(core, vip, vip->is_guarded) &&
+        controllers_stop_lease_ms(core) == 0)
         text_format(longer, sizeof(longer), " with a lease of %u ms, because one of %u ms expired",
                     vip->granted_lease_ms, plain_ms);
     journal_add(effects, SEVERITY_INFO, EVENT_VIP, vip->name, "%s granted to %s%s", vip->address,

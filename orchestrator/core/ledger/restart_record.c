@@ -65,6 +65,10 @@ void restart_note_decision(struct core *core, int32_t member, struct effects *ef
     struct member_more *more = core_change_member(core, m);
     int32_t partly =
         m->verdict == STATE_CRITICAL ? NONE : better_member_find_own_fault(core, member);
+    if (core->rules >= RULES_EVIDENCE && more->tries == 0)
+        more->instance.has_answered_wrongly = m->since_ms > more->instance.restarted_ms &&
+                                              (s->run != RUN_ACTIVE || m->since_ms > s->since_ms) &&
+                                              shared_cause_is_wrong_answer(core, member);
     more->tries += partly == NONE;
     if (more->tries <= service_settings(s)->restart_tries)
         text_format(of, sizeof(of), " of %u", service_settings(s)->restart_tries);

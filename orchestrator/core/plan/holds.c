@@ -7,6 +7,7 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/isolation.h"
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/command_limit.h"
@@ -86,6 +87,11 @@ static bool is_paused(struct wish *w)
 static bool is_one_of_many(struct wish *w)
 {
     return !decide_is_automatic(w->core, w->service, w->trace, w->d);
+}
+
+static bool may_recover(struct wish *w)
+{
+    return patience_holds(w->core, service_of(w)->active, w->trace, w->d);
 }
 
 /* What the group provides itself comes along. */
@@ -341,6 +347,7 @@ static const struct {
     {HOLD_FAILED_STOP, WITH_ORIGIN, has_failed_stop, NULL},
     {HOLD_PAUSE, 0, is_paused, is_paused},
     {HOLD_MANY, 0, is_one_of_many, is_one_of_many},
+    {HOLD_PATIENCE, WITH_ORIGIN, may_recover, NULL},
     {HOLD_BASE, WITH_TARGET, lacks_base, NULL},
     {HOLD_MINIMUM, WITH_BOTH, NULL, needs_member},
     {HOLD_OLD_NODE, WITH_ORIGIN, cannot_leave, may_still_answer},

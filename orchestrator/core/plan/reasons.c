@@ -378,8 +378,22 @@ static bool fails_address_check(struct look *l)
     return l->wish.target != NONE;
 }
 
+/* A primary that is slow or full owes that to its clients, which would follow it. */
+static bool is_overloaded_primary(const struct look *l)
+{
+    int32_t check = replication_of(l->core, l->service) == NULL
+                        ? NONE
+                        : better_member_find_own_fault(l->core, l->s->active);
+    if (check == NONE)
+        return false;
+    uint8_t cause = core_check_more(l->core, core_check(l->core, check))->partial.cause;
+    return cause == CAUSE_HUNG || cause == CAUSE_WRONG;
+}
+
 static bool has_better_member(struct look *l)
 {
+    if (is_overloaded_primary(l))
+        return false;
     l->wish.target = better_member_find(l->core, l->s->active, l->trace, l->why);
     return l->wish.target != NONE;
 }

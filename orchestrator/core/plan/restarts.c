@@ -8,6 +8,7 @@
 #include "orchestrator/core/ledger/restart_record.h"
 #include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/recovery/instances.h"
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/rules/decide.h"
 
 /* The restart of a standby brings up nothing that needs other services. */
@@ -72,7 +73,8 @@ void plan_decide_restart(const struct core *core, int32_t member, struct rule_tr
     decide_member(core, member, NULL, d);
     struct decision held = *d;
     bool may_act = d->acts || (d->rule == RULE_RESTART_FIRST && core_is_active(core, member));
-    if (may_act && (plan_holds_restart(core, member, false, NULL, &held) ||
+    if (may_act && (patience_holds(core, member, NULL, &held) ||
+                    plan_holds_restart(core, member, false, NULL, &held) ||
                     (d->acts && awaits_earlier(core, member, &held)))) {
         *d = held;
         d->acts = false;

@@ -18,9 +18,10 @@ static bool has_witnesses(const struct core *core, const struct replication *r, 
     int32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct position *own = &replication_replica(core, r, i)->position;
-        count += i != primary && own->is_known && !position_has_diverged(own, &r->seen);
+        count += i != primary && !replication_replica(core, r, i)->is_excluded && own->is_known &&
+                 !position_has_diverged(own, &r->seen);
     }
-    return count >= s->member_count - replication_count_copies(r);
+    return count >= replication_count_witnesses(core, r);
 }
 
 const char *isolation_find_flaw(const struct core *core, int32_t member)

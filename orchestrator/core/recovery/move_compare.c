@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/replication/promotion.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/rules/restart_pace.h"
@@ -96,7 +97,7 @@ static struct age count_unread_time(const struct core *core, const struct replic
 static bool is_outdated(const struct core *core, const struct replication *r,
                         const struct service *s)
 {
-    return replication_is_too_long(r, count_unread_time(core, r, s));
+    return replication_is_too_long(core, r, count_unread_time(core, r, s));
 }
 
 void move_compare_note_end(struct core *core, int32_t service)
@@ -122,12 +123,20 @@ static bool can_improve(const struct core *core, const struct replication *r,
 {
     const struct service *s = core_service(core, r->service);
     int64_t waited_ms = core->at_ms - s->since_ms;
-    if (!is_source_there(core, s) || waited_ms >= r->catch_up_ms)
+    if (!is_source_there(core, s))
+        return false;
+    enum server_state old = (enum server_state)replication_replica(core, r, s->from)->server;
+    bool has_final = promotion_has_final(core, r);
+    /* A server that has stopped sends nothing more. */
+    if (waited_ms >= (old == SERVER_STOPPED ? CATCH_UP_BRIEFLY_MS : r->catch_up_ms))
         return false;
     if (best->member == NONE)
-        return s->target != s->from || !promotion_has_final(core, r);
-    return best->loss > 0 &&
-           (r->is_planned || (promotion_has_final(core, r) && waited_ms < CATCH_UP_BRIEFLY_MS));
+        return s->target != s->from || !has_final;
+    if (!has_final && r->synchronous == 0 && !r->accepts_loss && old != SERVER_BROKEN &&
+        waited_ms < patience_of(core, r->service))
+        return true;
+    return best->loss > 0 && (r->is_planned || (has_final && waited_ms < CATCH_UP_BRIEFLY_MS &&
+                                                old != SERVER_STOPPED));
 }
 
 /* No other member may be promoted: may the old primary go on? After a planned stop it has
@@ -211,7 +220,7 @@ static void choose_member(const struct core *core, const struct replication *r,
     const struct service *s = core_service(core, r->service);
     bool stays = core->rules >= RULES_DATA && s->target == s->from &&
                  (core_member(core, s->from)->verdict != STATE_CRITICAL ||
-                  ledger_was_moved_by(s, RULE_ROLE_LEASE));
+                  replication_rests(core, s->from) || ledger_was_moved_by(s, RULE_ROLE_LEASE));
     struct promotion_terms terms = {.pinned = s->target,
                                     .except = stays ? NONE : s->from,
                                     .may_return = core->rules >= RULES_PLANNER &&
@@ -239,6 +248,9 @@ static void avoid_loss(const struct core *core, const struct replication *r, str
     const struct service *s = core_service(core, r->service);
     struct promotion back;
     if (best->member == NONE || best->loss == 0 || r->accepts_loss || !is_source_there(core, s))
+        return;
+    /* What a synchronous standby lacks was never acknowledged, and is not worth a start. */
+    if (r->synchronous > 0 && !r->is_planned && replication_rests(core, s->from))
         return;
     bool is_fit = core_is_fit(core, s->from, NULL);
     bool may_go_on =

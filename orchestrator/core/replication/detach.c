@@ -19,20 +19,16 @@ static bool can_be_asked(const struct core *core, int32_t member)
            pause_on(core, m->node, m->service) == NULL;
 }
 
-static int32_t count_needed(const struct core *core, const struct replication *r)
-{
-    return core_service(core, r->service)->member_count - replication_count_copies(r);
-}
-
 const char *detach_find_flaw(const struct core *core, const struct replication *r, int32_t primary)
 {
     const struct service *s = core_service(core, r->service);
     int32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        count += i != primary && can_be_asked(core, i);
+        count +=
+            i != primary && can_be_asked(core, i) && !replication_replica(core, r, i)->is_excluded;
     if (replication_count_copies(r) == 0)
         return _("the primary does not wait for a standby, or accepts one that is no member");
-    if (count < count_needed(core, r))
+    if (count < replication_count_witnesses(core, r))
         return _("too few standbys can be detached: the others are unreachable or paused");
     return r->detach_again_ms > core->at_ms ? _("detaching the standbys has failed") : NULL;
 }
@@ -55,12 +51,14 @@ void detach_review(struct core *core, struct replication *r)
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (ledger_running(core_member(core, i)) == COMMAND_DETACH)
             return;
+        if (replication_replica(core, r, i)->is_excluded)
+            continue;
         done += replication_replica(core, r, i)->link == LINK_DETACHED;
         due += replication_replica(core, r, i)->link == LINK_DUE && can_be_asked(core, i);
     }
-    if (done >= count_needed(core, r)) {
+    if (done >= replication_count_witnesses(core, r)) {
         r->detaching = DETACHING_DONE;
-    } else if (done + due < count_needed(core, r)) {
+    } else if (done + due < replication_count_witnesses(core, r)) {
         r->detaching = DETACHING_UNUSED;
         r->detach_again_ms = core->at_ms + DETACH_AGAIN_MS;
     }

@@ -176,12 +176,13 @@ static bool has_acknowledged(const struct judge *j, int32_t candidate, struct fi
 {
     const struct replication *r = j->r;
     int32_t copies = replication_count_copies(r);
-    int32_t needed = j->end - j->first - copies, witnesses = 0;
+    int32_t needed = replication_count_witnesses(j->core, r), witnesses = 0;
     bool is_unanimous = true;
     for (int32_t i = j->first; i < j->end; i++) {
         bool is_final =
             !j->is_detached || replication_replica(j->core, r, i)->link == LINK_DETACHED;
-        witnesses += i != j->primary && ((is_witness(j, i) && is_final) || is_outsider(j, i));
+        witnesses += i != j->primary && !replication_replica(j->core, r, i)->is_excluded &&
+                     ((is_witness(j, i) && is_final) || is_outsider(j, i));
         is_unanimous &= i == j->primary || has_answered(j, i);
     }
     if (j->has_final && (j->is_live || (f->loss == 0 && (is_unanimous || is_final_whole(j)))))
@@ -216,7 +217,8 @@ static bool serves_unread(const struct judge *j)
     return j->core->rules >= RULES_PLANNER && !ledger_is_moving(s) && s->active != NONE &&
            core_member(j->core, s->active)->verdict <= STATE_WARNING &&
            node_standing(core_node_of(j->core, s->active)) == STANDING_LOST &&
-           replication_is_too_long(j->r, replication_served_age(j->core, j->r, j->core->at_ms));
+           replication_is_too_long(j->core, j->r,
+                                   replication_served_age(j->core, j->r, j->core->at_ms));
 }
 
 static bool is_within_max_lag(const struct judge *j, int32_t candidate, struct finding *f)
@@ -428,7 +430,8 @@ static bool has_rested(const struct core *core, const struct service *s)
     return core->rules >= RULES_PLANNER && r->is_planned && s->from != NONE &&
            (ledger_was_moved_by(s, RULE_STOPPED) || ledger_was_moved_by(s, RULE_ORDERED)) &&
            node_is_reached(core_node_of(core, s->from)) && promotion_has_final(core, r) &&
-           core_member(core, s->from)->verdict != STATE_CRITICAL;
+           (core_member(core, s->from)->verdict != STATE_CRITICAL ||
+            replication_rests(core, s->from));
 }
 
 bool promotion_is_planned(const struct core *core, const struct service *s)
@@ -464,7 +467,7 @@ static bool may_have_everything(const struct core *core, const struct replicatio
                                 int32_t primary)
 {
     const struct replica *replica = replication_replica(core, r, primary);
-    return replica->position.role == POSITION_STANDBY ||
+    return replica->position.role == POSITION_STANDBY || replica->server == SERVER_BROKEN ||
            (r->is_unwatched && replica->boots_as_standby);
 }
 

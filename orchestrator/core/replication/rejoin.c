@@ -32,7 +32,7 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     struct decision d = {.wake_ms = NEVER_MS};
     const struct replica *replica = replication_replica(core, r, member);
     bool is_of_move =
-        replica->rejoin_tries == 0 &&
+        replica->rejoin_ms != 0 && replica->rejoin_tries == 0 &&
         (replica->link >= LINK_UNKNOWN || core->at_ms < r->promoted_ms + REJOIN_OF_MOVE_MS);
     if (r->lost.is_known || data_hold_spares(core, member)) /* It may have the only copy. */
         return false;
@@ -45,6 +45,28 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
     return is_of_move || (!is_left_alone && decide_is_allowed(core, m->service, NULL, &d));
 }
 
+/* Returns when a standby that asks for a rejoin gets one, or 0. It may reconnect by itself
+ * meanwhile. One with writes of its own is left to a person, and standbys take turns, because
+ * commits may wait for one of them. */
+static int64_t find_repair_ms(const struct core *core, const struct replication *r, int32_t member)
+{
+    const struct service *s = core_service(core, r->service);
+    const struct replica *replica = replication_replica(core, r, member);
+    if (replica->troubled_ms == 0 || !server_needs_command(replica->server) ||
+        replication_lag(core, member) == POSITION_UNKNOWN ||
+        position_has_diverged(&replica->position, &r->seen) ||
+        replication_drop_errant(core, r, member, NULL) || ledger_is_moving(s))
+        return 0;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (ledger_running(core_member(core, i)) == COMMAND_REJOIN)
+            return 0;
+    bool is_down = core_member(core, member)->verdict == STATE_CRITICAL;
+    int64_t due_ms = replica->troubled_ms + (is_down ? 0 : r->patience_ms);
+    bool is_relapse =
+        replica->repaired_ms != 0 && due_ms < replica->repaired_ms + REJOIN_RELAPSE_MS;
+    return is_relapse ? replica->repaired_ms + REJOIN_RELAPSE_MS : due_ms;
+}
+
 bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct effects *effects)
 {
     struct member *m = core_member(core, member);
@@ -55,8 +77,16 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     if (r == NULL || r->rejoin_timeout_ms == 0 || member == s->active)
         return false;
     struct replica *replica = replication_replica(core, r, member);
-    if (replica->rejoin_ms == 0 || !has_primary(core, s, replica) || !is_allowed(core, r, member))
+    int64_t repair_ms = replica->rejoin_ms == 0 ? find_repair_ms(core, r, member) : 0;
+    if ((replica->rejoin_ms == 0 && repair_ms == 0) || !has_primary(core, s, replica) ||
+        !is_allowed(core, r, member))
         return false;
+    if (repair_ms > core->at_ms) {
+        *wake_ms = repair_ms < *wake_ms ? repair_ms : *wake_ms;
+        return false;
+    }
+    if (repair_ms != 0)
+        replica->rejoin_ms = replica->repaired_ms = core->at_ms;
     /* The next reading shows whether the new primary has applied what it had received. */
     int64_t read_ms = s->since_ms + r->interval_ms + r->position_timeout_ms;
     if (replication_is_unproven(core, r) && core->at_ms < read_ms) {
@@ -78,8 +108,12 @@ bool rejoin_begin(struct core *core, int32_t member, int64_t *wake_ms, struct ef
     replica->rejoin_ms = 0; /* a promotion in the meantime sets it again */
     replica->link = LINK_ATTACHED;
     ledger_open(core, m, COMMAND_REJOIN, r->rejoin_timeout_ms);
+    if (core->rules >= RULES_PATIENCE)
+        replica->rejoin_end_ms = m->wake_ms;
+    replica->is_excluded = false;
     journal_add(effects, SEVERITY_INFO, EVENT_ORDER, journal_member(core, member, name),
-                "rejoin it as a standby of %s", core_node_of(core, s->active)->name);
+                "rejoin it as a standby of %s%s%s", core_node_of(core, s->active)->name,
+                repair_ms != 0 ? ", because " : "", repair_ms != 0 ? replica->problem : "");
     return true;
 }
 
@@ -106,6 +140,7 @@ static void end_rejoin(struct core *core, int32_t member, const char *failure,
     if (failure == NULL && r != NULL && core->rules >= RULES_HEALTH) {
         replication_replica(core, r, member)->rejoined_ms = core->at_ms;
         replication_replica(core, r, member)->is_stalled = false;
+        replication_replica(core, r, member)->troubled_ms = 0;
         replication_replica(core, r, member)->rejoin_tries = 0;
     }
     if (failure == NULL) {
@@ -139,6 +174,10 @@ void rejoin_outcome(struct core *core, int32_t member, const struct fact *f,
 {
     char name[ID_SIZE];
     const char *why = f->outcome.text[0] != '\0' ? f->outcome.text : result_name(f->outcome.result);
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    bool has_ended = f->outcome.result == RESULT_DONE || f->outcome.result == RESULT_FAILED;
+    if (core->rules >= RULES_PATIENCE && r != NULL && has_ended)
+        replication_replica(core, r, member)->rejoin_end_ms = core->at_ms;
     end_rejoin(core, member, f->outcome.result == RESULT_DONE ? NULL : why, effects);
     if (core->rules >= RULES_ISOLATION && f->outcome.result == RESULT_DONE &&
         f->outcome.text[0] != '\0')

@@ -1,5 +1,6 @@
 /* After a promotion, each other member of a replicated service runs the command `rejoin`, which
- * makes it follow the new primary. A member that is away does so when it is back. */
+ * makes it follow the new primary. A member that is away does so when it is back. It also
+ * repairs a standby whose position command asks for that. */
 #ifndef CORE_REPLICATION_REJOIN_H
 #define CORE_REPLICATION_REJOIN_H
 

@@ -3,6 +3,8 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/replication/patience.h"
+#include "orchestrator/core/replication/standby_review.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -49,8 +51,12 @@ void replication_forget_positions(struct core *core, struct replication *r)
 {
     const struct service *s = core_service(core, r->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        set_unknown(replication_replica(core, r, i), "no answer in time");
-        replication_replica(core, r, i)->is_stalled = false;
+        struct replica *replica = replication_replica(core, r, i);
+        set_unknown(replica, "no answer in time");
+        replica->is_stalled = false;
+        if (replica->server == SERVER_BUSY)
+            replica->busy_ms = core->at_ms;
+        replica->server = SERVER_UNTOLD;
     }
     r->is_reported = true;
 }
@@ -67,6 +73,12 @@ static void store_position(const struct core *core, struct replica *replica,
     else if (flaw != NULL)
         text_format_words(replica->problem, TEXT_SIZE, "the output is invalid, %s: '%s'", flaw,
                           report->position);
+    if (core->rules < RULES_PATIENCE || report->server == SERVER_UNTOLD ||
+        report->server >= SERVER_STATE_COUNT)
+        return;
+    replica->server = (uint8_t)report->server;
+    memset(replica->problem, 0, TEXT_SIZE);
+    text_copy_words(replica->problem, TEXT_SIZE, report->remark);
 }
 
 /* During a move it only advances: a primary that has lost its data must not lower the bar. */
@@ -380,6 +392,8 @@ static void apply_member(struct core *core, struct replication *r, const struct 
     if (f->positions.order == 0 && is_before_promotion &&
         replica->position.role == POSITION_STANDBY)
         replica->position.role = POSITION_ANY_ROLE;
+    if (f->positions.order == 0 && is_before_promotion && server_needs_command(replica->server))
+        replica->server = SERVER_UNTOLD;
     r->primary = member + 1;
     if (core->rules >= RULES_ISOLATION)
         note_new_history(r, report->position, &replica->position);
@@ -415,6 +429,8 @@ void replication_apply(struct core *core, const struct fact *f, bool is_held,
         apply_member(core, r, f, &f->positions.members[i], effects);
     if (core->rules >= RULES_DATA)
         compare_members(core, r, core->at_ms - f->positions.age_ms, before, effects);
+    if (core->rules >= RULES_PATIENCE)
+        standby_review(core, r, f, effects);
     r->is_read = core->parting.generation != 0;
     r->is_answered = is_answer;
     stale_service(core, service);
@@ -435,7 +451,10 @@ void replication_note_promotion(struct core *core, int32_t service)
         replica->rejoin_ms = i == s->target || is_adopted ? 0 : core->at_ms;
         replica->rejoin_tries = 0;
         replica->link = LINK_ATTACHED;
+        replica->is_excluded = false;
+        replica->troubled_ms = 0;
     }
+    replication_replica(core, r, s->target)->server = SERVER_UNTOLD;
     if (position->role == POSITION_STANDBY)
         position->role = POSITION_ANY_ROLE;
     /* A primary that is promoted again must not hide that way what it has lost. */
@@ -489,10 +508,12 @@ struct age replication_served_age(const struct core *core, const struct replicat
     return age_of_instant(core, serving_of(r), until_ms);
 }
 
-bool replication_is_too_long(const struct replication *r, struct age unread)
+/* A primary that is cut off serves for the length of the patience. */
+bool replication_is_too_long(const struct core *core, const struct replication *r,
+                             struct age unread)
 {
-    return age_may_exceed(unread,
-                          (int64_t)r->interval_ms + r->position_timeout_ms + POSITION_SLACK_MS);
+    return age_may_exceed(unread, (int64_t)r->interval_ms + r->position_timeout_ms +
+                                      POSITION_SLACK_MS + patience_of(core, r->service));
 }
 
 int32_t replication_count_copies(const struct replication *r)
@@ -501,6 +522,29 @@ int32_t replication_count_copies(const struct replication *r)
                       : r->seen.has_synchronous ? r->seen.synchronous
                                                 : r->synchronous;
     return (int32_t)(copies < r->synchronous ? copies : r->synchronous);
+}
+
+int32_t replication_count_witnesses(const struct core *core, const struct replication *r)
+{
+    const struct service *s = core_service(core, r->service);
+    int32_t count = s->member_count - replication_count_copies(r);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        count -= count > 1 && replication_replica(core, r, i)->is_excluded;
+    return count;
+}
+
+bool replication_rests(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return r != NULL && member == replication_primary(core, r) &&
+           replication_replica(core, r, member)->server == SERVER_STOPPED;
+}
+
+bool replication_is_unpromotable(const struct core *core, int32_t member)
+{
+    const struct replication *r = replication_of(core, core_member(core, member)->service);
+    return core->rules >= RULES_PATIENCE && r != NULL &&
+           (r->unpromotable >> (member - core_service(core, r->service)->member_first) & 1U) != 0;
 }
 
 bool replication_drop_errant(const struct core *core, const struct replication *r, int32_t member,

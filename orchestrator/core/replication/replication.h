@@ -3,6 +3,7 @@
 #define CORE_REPLICATION_REPLICATION_H
 
 #include "orchestrator/core/replication/position.h"
+#include "orchestrator/core/replication/server_state.h"
 #include "orchestrator/core/rules/rule_trace.h"
 
 /* How far has a standby come with detach.h since its last rejoin? */
@@ -12,7 +13,7 @@ enum detaching { DETACHING_UNUSED, DETACHING_OPEN, DETACHING_DONE };
 
 struct replica { /* the data of one member */
     struct position position;
-    char problem[TEXT_SIZE]; /* why the position is unknown */
+    char problem[TEXT_SIZE]; /* why the position is unknown, or else the reason for `server` */
     int64_t rejoin_ms;       /* when it has to follow the primary; 0: it need not */
     uint32_t rejoin_tries;   /* that failed in a row */
     int64_t rejoined_ms;     /* when a rejoin last succeeded */
@@ -21,6 +22,12 @@ struct replica { /* the data of one member */
     uint8_t link;            /* enum replica_link */
     struct position errant;  /* where it has writes of its own: position_find_surplus */
     char setup[LINE_SIZE];   /* what replication.verify has found; "": nothing */
+    uint8_t server;          /* enum server_state */
+    bool is_excluded;        /* It confirms no commit until its next rejoin. */
+    int64_t busy_ms;         /* when it last ceased to be SERVER_BUSY */
+    int64_t troubled_ms;     /* since when it is a standby that does not follow; 0: It is not. */
+    int64_t repaired_ms;     /* when that last led to a rejoin */
+    int64_t rejoin_end_ms;   /* Its newest rejoin has certainly ended by then. */
 };
 
 struct replication { /* of one service; ordered by service */
@@ -29,7 +36,8 @@ struct replication { /* of one service; ordered by service */
         int32_t replica_first; /* one for each member, in their order */
         uint64_t max_lag;
         uint32_t synchronous; /* standbys that have each acknowledged write */
-        uint32_t interval_ms, position_timeout_ms, catch_up_ms;
+        uint32_t interval_ms, position_timeout_ms, catch_up_ms, patience_ms;
+        uint32_t unpromotable; /* bits of the members with promote = false, in their order */
         uint32_t rejoin_timeout_ms, detach_timeout_ms; /* 0: there is no such command */
     });
     STRUCT_GROUP(state, {
@@ -95,6 +103,15 @@ struct age replication_served_age(const struct core *core, const struct replicat
 /* So many standbys are known to have each write that the primary has acknowledged. */
 int32_t replication_count_copies(const struct replication *r);
 
+/* Among so many standbys that are not excluded, one has each acknowledged write. */
+int32_t replication_count_witnesses(const struct core *core, const struct replication *r);
+
+/* Is it the last primary, and down only because its demotion has stopped it? */
+bool replication_rests(const struct core *core, int32_t member);
+
+/* Does its configuration forbid a promotion? */
+bool replication_is_unpromotable(const struct core *core, int32_t member);
+
 /* While a move compares positions, only those count that were read for it, unless the service is
  * held (data_hold.h). */
 void replication_apply(struct core *core, const struct fact *f, bool is_held,
@@ -107,7 +124,8 @@ void replication_forget_positions(struct core *core, struct replication *r);
 void replication_note_promotion(struct core *core, int32_t service);
 
 /* May a primary have written any amount if it has served so long without a reading? */
-bool replication_is_too_long(const struct replication *r, struct age unread);
+bool replication_is_too_long(const struct core *core, const struct replication *r,
+                             struct age unread);
 
 /* Its last reading no longer shows its role. */
 void replication_note_demotion(struct core *core, int32_t member);

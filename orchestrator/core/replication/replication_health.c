@@ -69,9 +69,10 @@ static bool is_first_rejoin_open(const struct core *core, const struct replicati
     return false;
 }
 
-static int64_t critical_ms(const struct replication *r)
+static int64_t critical_ms(const struct core *core, const struct replication *r)
 {
-    return r->no_writes_ms + r->interval_ms + NO_WRITES_SLACK_MS;
+    bool is_hurried = core->rules >= RULES_PATIENCE && r->interval_ms > POSITION_HURRY_MS;
+    return r->no_writes_ms + (is_hurried ? POSITION_HURRY_MS : r->interval_ms) + NO_WRITES_SLACK_MS;
 }
 
 /* A service that is only observed may be active elsewhere than Ephor assumes, and so a standby is
@@ -159,13 +160,9 @@ static void note_cut_off(const struct core *core, struct replication *r)
         end_cut_off(core, r);
 }
 
-int64_t replication_watch(struct core *core, int32_t service)
+static int64_t watch_writes(const struct core *core, struct replication *r)
 {
-    struct replication *r = replication_of(core, service);
-    if (r == NULL || core->rules < RULES_DATA)
-        return NEVER_MS;
-    note_absence(core, r);
-    note_cut_off(core, r);
+    int32_t service = r->service;
     bool has_no_writes = shows_no_writes(core, r);
     if (!has_no_writes ||
         (is_first_rejoin_open(core, r) && !replication_takes_no_writes(core, service))) {
@@ -174,7 +171,31 @@ int64_t replication_watch(struct core *core, int32_t service)
     }
     if (r->no_writes_ms == 0)
         r->no_writes_ms = core->at_ms;
-    return critical_ms(r) > core->at_ms ? critical_ms(r) : NEVER_MS;
+    return critical_ms(core, r) > core->at_ms ? critical_ms(core, r) : NEVER_MS;
+}
+
+/* Returns when its trouble becomes a problem. A rejoin has had its chance by then. */
+static int64_t trouble_shown_ms(const struct core *core, const struct replication *r,
+                                int32_t member)
+{
+    int64_t since_ms = replication_replica(core, r, member)->troubled_ms;
+    return since_ms == 0 ? NEVER_MS : since_ms + r->patience_ms + REJOIN_AGAIN_MS;
+}
+
+int64_t replication_watch(struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    struct replication *r = replication_of(core, service);
+    if (r == NULL || core->rules < RULES_DATA)
+        return NEVER_MS;
+    note_absence(core, r);
+    note_cut_off(core, r);
+    int64_t next_ms = watch_writes(core, r);
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        int64_t due_ms = trouble_shown_ms(core, r, i);
+        next_ms = due_ms > core->at_ms && due_ms < next_ms ? due_ms : next_ms;
+    }
+    return next_ms;
 }
 
 /* The delay is for a standby that reconnects or reboots, which one on a lost node does not. */
@@ -194,8 +215,8 @@ bool replication_takes_no_writes(const struct core *core, int32_t service)
 {
     const struct replication *r = replication_of(core, service);
     return r != NULL && shows_no_writes(core, r) &&
-           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(r)) || needs_old_primary(core, r) ||
-            has_lost_standbys(core, r));
+           ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(core, r)) ||
+            needs_old_primary(core, r) || has_lost_standbys(core, r));
 }
 
 bool replication_is_read_only(const struct core *core, int32_t service)
@@ -268,6 +289,9 @@ static bool write_no_writes(const struct core *core, const struct replication *r
                     core_node_of(core, active)->name);
     else if (!replication_takes_no_writes(core, r->service))
         return false;
+    else if (own->refuses_writes && replication_replica(core, r, active)->server != SERVER_UNTOLD)
+        text_format(text, LINE_SIZE, _("the primary takes no writes: %s"),
+                    replication_replica(core, r, active)->problem);
     else if (own->refuses_writes)
         text_copy(text, LINE_SIZE, _("the primary refuses writes"));
     else
@@ -367,6 +391,27 @@ static bool write_failed_rejoin(const struct core *core, const struct replicatio
     return false;
 }
 
+/* A member that is down has a problem of its own. */
+static bool write_trouble(const struct core *core, const struct replication *r,
+                          char text[LINE_SIZE])
+{
+    const struct service *s = core_service(core, r->service);
+    if (core_member(core, s->active)->verdict == STATE_CRITICAL)
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct replica *replica = replication_replica(core, r, i);
+        const struct node *node = core_node_of(core, i);
+        if (core_member(core, i)->verdict > STATE_WARNING || node->in_maintenance ||
+            (replica->server != SERVER_WARNING && core->at_ms < trouble_shown_ms(core, r, i)))
+            continue;
+        text_format(text, LINE_SIZE, "%s: %s", node->name,
+                    replica->server != SERVER_UNTOLD ? replica->problem
+                                                     : _("it has stopped replicating"));
+        return true;
+    }
+    return false;
+}
+
 static bool write_spared(const struct core *core, int32_t service, char text[LINE_SIZE])
 {
     int32_t member = data_hold_find_spared(core, service);
@@ -392,7 +437,8 @@ const char *replication_problem(const struct core *core, int32_t service, char t
         return write_loss(core, r, text);
     bool has_problem = write_spared(core, service, text) || write_no_writes(core, r, text) ||
                        write_second_primary(core, r, text) || write_primary_flaw(core, r, text) ||
-                       write_errant(core, r, text) || write_failed_rejoin(core, r, text);
+                       write_errant(core, r, text) || write_failed_rejoin(core, r, text) ||
+                       write_trouble(core, r, text);
     return has_problem ? text : NULL;
 }
 

@@ -3,7 +3,7 @@
 #ifndef CORE_REPLICATION_STANDBYS_H
 #define CORE_REPLICATION_STANDBYS_H
 
-#include "orchestrator/core/core.h"
+#include "orchestrator/core/replication/replication.h"
 
 /* How many standbys the primary of this member's service needs to commit; 0: none. */
 uint32_t standbys_needed(const struct core *core, int32_t member);
@@ -22,5 +22,11 @@ bool standbys_must_rejoin(const struct core *core, int32_t member);
 
 /* Does a member other than the active one report that it is a primary? */
 bool standbys_include_primary(const struct core *core, int32_t service);
+
+/* Could a decision follow from the next positions, so that they have to come soon? */
+bool standbys_need_watching(const struct core *core, const struct replication *r);
+
+/* Returns the bits of the members on which replication.maintain may run now. */
+uint32_t standbys_find_maintained(const struct core *core, const struct replication *r);
 
 #endif

@@ -23,6 +23,13 @@ bool data_hold_applies(const struct core *core, int32_t service)
            service_data(core, service).is_guarded;
 }
 
+static void await_proof(const struct core *core, struct rule_trace *trace, struct decision *d)
+{
+    rule_wake(d, core->parting.proof_ms);
+    rule_decide(d, trace, RULE_PATIENCE, "%s does not answer, and has a few seconds to return",
+                core->controllers[core->parting.partner - 1].name);
+}
+
 bool data_hold_decides(const struct core *core, int32_t service, struct rule_trace *trace,
                        struct decision *d)
 {
@@ -33,6 +40,8 @@ bool data_hold_decides(const struct core *core, int32_t service, struct rule_tra
                     "two copies may have been written to: back up both, then choose one with "
                     "'ephorctl failover %s --to NODE --accept-loss'",
                     service_name(core_service(core, service)));
+    else if (core->parting.partner != 0 && core->at_ms < core->parting.proof_ms)
+        await_proof(core, trace, d);
     else if (core->parting.partner != 0)
         rule_decide(
             d, trace, RULE_STALE_HISTORY,

@@ -12,6 +12,12 @@ void parting_apply(struct core *core, const struct history_change *change, struc
 
 bool parting_concerns_data(const struct core *core); /* Has any service data? */
 
+/* The partner may have gone on alone during a gap of up to PROOF_MS. That does no harm if each of
+ * the two holds its data until it has owned the link for longer, which patient services can afford.
+ */
+enum { PROOF_MS = 4000 };
+bool parting_has_time_for_proof(const struct core *core);
+
 /* A stake counts from the decision, because its outcome may never reach the log. */
 void parting_note_service(struct core *core, int32_t service);
 void parting_note_fence(struct core *core, bool is_confirmed);

@@ -111,6 +111,8 @@ static bool can_begin(const struct core *core, int32_t member, bool is_return, c
                       node_is_unreachable(node) ? node->reach_text : _("not reached yet"));
     if (scores_forbid(core, member, reason))
         return false;
+    if (replication_is_unpromotable(core, member) && !is_return && !core_is_active(core, member))
+        return refuse(reason, "%s has promote = false", node->name);
     if (avoided_ms > 0)
         return refuse(reason, "%s could not take over and is tried again within %s%s%s", node->name,
                       rule_time_left(core, NULL, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
@@ -304,7 +306,9 @@ static bool stands_alone(const struct core *core, int32_t member, char *reason)
         return refuse(reason, "a changed check has not passed on %s yet",
                       core_node_of(core, member)->name);
     if (!is_everywhere || (m->verdict != STATE_CRITICAL && m->verdict != STATE_UNKNOWN) ||
-        is_last_resort(core, member) || already_leads(core, member))
+        is_last_resort(core, member) || already_leads(core, member) ||
+        (replication_rests(core, member) &&
+         (!core_is_active(core, member) || ledger_is_moving(core_service(core, m->service)))))
         return true;
     return reason != NULL && refuse(reason, "%s", verdict_explain_member(core, member, text));
 }

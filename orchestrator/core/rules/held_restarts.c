@@ -29,16 +29,19 @@ static bool is_untried(const struct core *core, int32_t service)
 /* Is the standby's first restart about to show whether one helps? Until its start is over, a
  * restart of the active member would serve clients no sooner, and later if the common cause ends.
  */
-static bool is_on_trial(const struct core *core, int32_t standby, int64_t failed_ms,
+static bool is_on_trial(const struct core *core, int32_t standby, int32_t active,
                         struct decision *d)
 {
     const struct member *m = core_member(core, standby);
     const struct member_more *more = core_member_more(core, m);
+    int64_t failed_ms = core_member(core, active)->since_ms;
+    if (m->since_ms + SHARED_BLIP_MS <= failed_ms)
+        return false;
     if (more->tries == 0)
-        return is_untried(core, m->service) && m->since_ms + SHARED_BLIP_MS > failed_ms &&
-               decide_can_restart(core, standby);
-    if (more->tries > 1 + (uint32_t)ledger_is_busy(m) || more->restarts.at_ms[0] <= failed_ms ||
-        more->instance.is_restart_failed)
+        return is_untried(core, m->service) && decide_can_restart(core, standby);
+    bool is_earlier = more->restarts.at_ms[0] <= failed_ms;
+    if (more->tries > 1 + (uint32_t)ledger_is_busy(m) ||
+        (is_earlier && !more->instance.has_answered_wrongly) || more->instance.is_restart_failed)
         return false;
     int64_t end_ms = restart_pace_pause_end_ms(core, standby);
     if (ledger_is_busy(m) || !shared_cause_is_refusing(core, standby))
@@ -49,7 +52,8 @@ static bool is_on_trial(const struct core *core, int32_t standby, int64_t failed
 }
 
 /* Members are restarted one at a time, lest they all meet their backend cold, and only if the
- * failure lasts. Where nothing listens, a restart is the only cure. */
+ * failure lasts, as a hang has by its verdict. Where nothing listens, a restart is the only cure.
+ */
 static bool awaits_peer(const struct core *core, int32_t member, struct rule_trace *trace,
                         struct decision *d)
 {
@@ -60,7 +64,7 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
         return false;
     bool is_first = ledger_instance_of(core, member)->restarted_ms < m->since_ms;
     if (is_first && core->at_ms < m->since_ms + SHARED_BLIP_MS && is_untried(core, m->service) &&
-        !health_answers_clients(core, m)) {
+        !health_answers_clients(core, m) && !shared_cause_is_hanging(core, member)) {
         rule_wake(d, m->since_ms + SHARED_BLIP_MS);
         rule_decide(d, trace, RULE_ALIKE,
                     "several members fail alike: waiting whether that passes");
@@ -79,7 +83,7 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
                         core_node(core, m->node)->name, name);
             return true;
         }
-        if (s->active == member && is_first && is_on_trial(core, i, m->since_ms, d)) {
+        if (s->active == member && is_first && is_on_trial(core, i, member, d)) {
             rule_decide(d, trace, RULE_ALIKE,
                         "several members fail alike: the restart on %s has to help first", name);
             return true;
@@ -145,10 +149,11 @@ static bool needs_comparison(const struct core *core, int32_t member)
     if (s->active != member || s->member_count == 1 || m->verdict != STATE_CRITICAL ||
         !health_answers_clients(core, m))
         return false;
-    return node->verdict == STATE_CRITICAL
-               ? core_check(core, tally_worst(core, node->checks))->is_opaque &&
-                     node_is_reached(node)
-               : s->run == RUN_EVERYWHERE;
+    if (node->verdict != STATE_CRITICAL)
+        return s->run == RUN_EVERYWHERE;
+    const struct check *check = core_check(core, tally_worst(core, node->checks));
+    return (check->is_opaque || (check->runs_on_node && core->rules >= RULES_EVIDENCE)) &&
+           node_is_reached(node);
 }
 
 static bool asks_standbys(const struct core *core, const struct service *s)
@@ -157,8 +162,23 @@ static bool asks_standbys(const struct core *core, const struct service *s)
            needs_comparison(core, s->active);
 }
 
+/* Its node has failed for a while, and another one has only just recovered. */
+static bool may_recover_too(const struct core *core, int32_t member)
+{
+    const struct service *s = core_service(core, core_member(core, member)->service);
+    const struct node *node = core_node_of(core, member);
+    return core->rules >= RULES_EVIDENCE && s->active == member &&
+           node->verdict == STATE_CRITICAL && node->since_ms < core->at_ms &&
+           asks_standbys(core, s);
+}
+
 static void ask_standbys(const struct core *core, const struct service *s, struct effects *effects)
 {
+    int32_t own = may_recover_too(core, s->active) ? core_node_of(core, s->active)->checks : NONE;
+    for (; own != NONE && effects->touched_count < EFFECTS_MAX / 2;
+         own = core_check(core, own)->next)
+        if (check_vote(core_check(core, own)) == STATE_CRITICAL)
+            verdict_touch(effects, (uint32_t)own);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         if (i == s->active || effects->touched_count >= EFFECTS_MAX / 2)
             continue;
@@ -190,13 +210,12 @@ void held_restarts_ask(const struct core *core, int32_t service, struct effects 
 
 bool held_restarts_is_asked(const struct core *core, const struct check *check)
 {
-    if (check_vote(check) == STATE_CRITICAL)
-        return false;
+    bool has_failed = check_vote(check) == STATE_CRITICAL;
     int32_t member = check->scope == SCOPE_NODE ? core_node(core, check->target)->members : NONE;
     for (; member != NONE; member = core_member(core, member)->next_on_node)
-        if (is_asked_as_standby(core, member))
+        if (has_failed ? may_recover_too(core, member) : is_asked_as_standby(core, member))
             return true;
-    if (check->scope != SCOPE_MEMBER)
+    if (check->scope != SCOPE_MEMBER || has_failed)
         return false;
     if (is_asked_as_standby(core, check->target))
         return true;
@@ -225,11 +244,11 @@ static bool awaits_dependencies(const struct core *core, int32_t member, struct 
     return true;
 }
 
-/* A standby whose checks have begun to fail, too, will be known to fail alike in a moment. */
-static bool has_suspect_standby(const struct core *core, int32_t member)
+/* Another member whose checks have begun to fail, too, will be known to fail alike in a moment. */
+static bool has_suspect_peer(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
-    if (core->rules < RULES_EVIDENCE || s->run != RUN_EVERYWHERE || s->active != member ||
+    if (core->rules < RULES_EVIDENCE || s->run != RUN_EVERYWHERE ||
         !shared_cause_may_lack_backend(core, member))
         return false;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -251,7 +270,7 @@ static bool awaits_standbys(const struct core *core, int32_t member, struct rule
 {
     const struct member *m = core_member(core, member);
     if (core->at_ms >= m->since_ms + DEPENDENCY_CHECK_MS ||
-        (!needs_comparison(core, member) && !has_suspect_standby(core, member)))
+        (!needs_comparison(core, member) && !has_suspect_peer(core, member)))
         return false;
     rule_wake(d, m->since_ms + DEPENDENCY_CHECK_MS);
     rule_decide(d, trace, RULE_STALE, "it has failed on %s: checking the other members first",

@@ -2,6 +2,7 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/state/stale.h"
@@ -32,7 +33,8 @@ void parting_note_service(struct core *core, int32_t service)
         r->had_rival = awaits_rejoin(core, r);
     if (core->parting.partner == 0 || s->active == NONE ||
         !service_data(core, service).is_guarded ||
-        (data_hold_applies(core, service) && !data_hold_may_restore(core, service)))
+        (data_hold_applies(core, service) && !data_hold_may_restore(core, service) &&
+         core->parting.proof_ms == 0))
         return;
     bool is_arriving = ledger_progress(s) == GOAL_STARTING || ledger_awaited(s) == COMMAND_GRANT;
     raise_stake(&core->parting,
@@ -64,6 +66,14 @@ bool parting_concerns_data(const struct core *core)
     return false;
 }
 
+bool parting_has_time_for_proof(const struct core *core)
+{
+    for (int32_t i = 0; i < core_service_count(core); i++)
+        if (service_data(core, i).is_guarded && patience_of(core, i) < 2 * PROOF_MS)
+            return false;
+    return parting_concerns_data(core);
+}
+
 static void begin_hold(struct core *core, enum data_hold hold, bool is_new_run)
 {
     struct parting *p = &core->parting;
@@ -82,6 +92,7 @@ static void end_hold(struct core *core, const char *why, struct effects *effects
     if (core->parting.hold == DATA_HOLD_NONE)
         return;
     core->parting.hold = DATA_HOLD_NONE;
+    core->parting.proof_ms = 0;
     for (int32_t i = 0; i < core_node_count(core); i++)
         core_node(core, i)->boot_proof = BOOT_LOST;
     for (int32_t i = 0; i < core_service_count(core); i++) {
@@ -170,6 +181,20 @@ static void part(struct core *core, const struct history_change *change)
     else if (p->hold != DATA_HOLD_NONE ||
              (p->is_presumed && is_new_run && !own->is_stopping && may_have_been_fenced(core)))
         begin_hold(core, DATA_HOLD_RESTARTED, is_new_run);
+    if (is_new)
+        p->proof_ms = 0;
+    if (is_new && p->hold == DATA_HOLD_NONE && change->is_presumed && change->uses_beacons &&
+        parting_has_time_for_proof(core)) {
+        begin_hold(core, DATA_HOLD_STALE, is_new_run);
+        p->proof_ms = core->at_ms + 2 * (int64_t)PROOF_MS;
+    }
+}
+
+static void prove(struct core *core, const struct history_change *change, struct effects *effects)
+{
+    const struct parting *p = &core->parting;
+    if (p->proof_ms != 0 && p->generation == change->generation && p->hold == DATA_HOLD_STALE)
+        end_hold(core, "the other controller has stayed silent", effects);
 }
 
 static void reunite(struct core *core, const struct history_change *change, struct effects *effects)
@@ -250,7 +275,10 @@ void parting_apply(struct core *core, const struct history_change *change, struc
     stale_services(core);
     switch (change->kind) {
     case HISTORY_PARTING:
-        part(core, change);
+        if (change->is_proven)
+            prove(core, change, effects);
+        else
+            part(core, change);
         break;
     case HISTORY_REUNION:
         reunite(core, change, effects);

@@ -1,6 +1,7 @@
 #include "orchestrator/core/rules/profile.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/controllers.h"
 
@@ -49,7 +50,8 @@ int64_t profile_next_ms(const struct core *core)
 
 uint32_t profile_short_lease_ms(const struct core *core, const struct vip *vip)
 {
-    bool is_shorter = vip->is_guarded && vip->short_lease_ms < vip->granted_lease_ms;
+    bool is_shorter = vip->is_guarded && vip->short_lease_ms < vip->granted_lease_ms &&
+                      !vip_is_patient(core, vip);
     bool is_allowed = profile_is_selected(core) && controllers_stop_lease_ms(core) == 0;
     return is_allowed && is_shorter ? vip->short_lease_ms : 0;
 }

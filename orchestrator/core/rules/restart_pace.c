@@ -19,14 +19,15 @@ static uint32_t tries_of(const struct core *core, int32_t member)
     return core_member_more(core, core_member(core, member))->tries;
 }
 
-/* A server may also warm up behind its open port. A shared cause is the likelier reason, though,
- * and so is any fault once a start has had all of that time. */
+/* A server may also warm up behind its open port. Errors that it had before the restart, or shares,
+ * are no sign of that, and neither is any fault once a start has had all of its time. */
 static bool looks_like_start(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     return shared_cause_is_refusing(core, member) ||
            (tries_of(core, member) <= 2 && shared_cause_of(core, m) == RULE_NONE &&
-            !shared_cause_is_hanging(core, member));
+            !shared_cause_is_hanging(core, member) &&
+            !ledger_instance_of(core, member)->has_answered_wrongly);
 }
 
 int64_t restart_pace_spare_ms(const struct core *core, int32_t member)
@@ -40,8 +41,9 @@ int64_t restart_pace_spare_ms(const struct core *core, int32_t member)
     if (core->rules < RULES_EVIDENCE || m->rule != RULE_RESTART_FIRST ||
         m->verdict != STATE_CRITICAL || !has_not_worked || !looks_like_start(core, member))
         return 0;
-    return grace_ms == DEFAULT_GRACE_MS || grace_ms == AGENT_GRACE_MS ? LONGEST_START_MS
-                                                                      : 2 * grace_ms;
+    bool is_default = (grace_ms == DEFAULT_GRACE_MS || grace_ms == AGENT_GRACE_MS) &&
+                      (service_settings(s)->written_budgets & WRITTEN_GRACE) == 0;
+    return is_default ? LONGEST_START_MS : 2 * grace_ms;
 }
 
 /* Returns when the node is asked again about a start that goes on, or 0. */

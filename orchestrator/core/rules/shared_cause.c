@@ -193,6 +193,11 @@ bool shared_cause_is_hanging(const struct core *core, int32_t member)
     return symptom_of(core, core_member(core, member)) == CAUSE_HUNG;
 }
 
+bool shared_cause_is_wrong_answer(const struct core *core, int32_t member)
+{
+    return symptom_of(core, core_member(core, member)) == CAUSE_WRONG;
+}
+
 /* Where nothing listens, a restart interrupts no client and is the only cure. */
 bool shared_cause_is_refusing(const struct core *core, int32_t member)
 {

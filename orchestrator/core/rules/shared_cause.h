@@ -34,6 +34,7 @@ int64_t shared_cause_next_ms(const struct core *core, const struct service *serv
 /* Returns RULE_ALIKE, RULE_DEPENDENCY or RULE_NONE. */
 enum rule shared_cause_of(const struct core *core, const struct member *member);
 bool shared_cause_is_hanging(const struct core *core, int32_t member);
+bool shared_cause_is_wrong_answer(const struct core *core, int32_t member);
 bool shared_cause_is_refusing(const struct core *core, int32_t member);
 bool shared_cause_may_lack_backend(const struct core *core, int32_t member);
 

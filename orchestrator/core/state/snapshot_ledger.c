@@ -23,6 +23,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     visit_bool(v, &instance.is_restart_failed);
     visit_bool(v, &instance.is_restart_lost);
     visit_bool(v, &instance.is_starting);
+    visit_bool(v, &instance.has_answered_wrongly);
     visit_time(v, &instance.failed_ms);
     visit_time(v, &instance.doubted_ms);
     visit_u8(v, &instance.failed_halts, FAILED_STOPS_MAX + 1);

@@ -68,6 +68,14 @@ static void visit_replication(struct visit *v, struct core *core, struct replica
         visit_text(v, replica->setup, sizeof(replica->setup));
         if (v->version >= VERSION_HEALTH)
             visit_time(v, &replica->rejoined_ms);
+        if (v->version < VERSION_REAL_TIME)
+            continue;
+        visit_u8(v, &replica->server, SERVER_STATE_COUNT);
+        visit_bool(v, &replica->is_excluded);
+        visit_time(v, &replica->busy_ms);
+        visit_time(v, &replica->troubled_ms);
+        visit_time(v, &replica->repaired_ms);
+        visit_time(v, &replica->rejoin_end_ms);
     }
 }
 

@@ -127,6 +127,8 @@ static void visit_parting(struct visit *v, struct core *core)
     visit_bool(v, &p->is_presumed);
     visit_bool(v, &p->is_accepted);
     visit_bool(v, &p->is_serving);
+    if (v->version >= VERSION_REAL_TIME)
+        visit_time(v, &p->proof_ms);
     for (int32_t i = 0; i < core_node_count(core) && p->hold != DATA_HOLD_NONE; i++)
         visit_u8(v, &core_node(core, i)->boot_proof, BOOT_CHANGED + 1);
     for (uint32_t i = 0; i < core->shape.replications; i++) {

@@ -169,7 +169,7 @@ static void add_rolls(json_t *lines, const Ephor__Policy *policy)
     buf_close(&line);
 }
 
-/* position and verify run like checks; a rejoin names any other member as the primary. */
+/* position, verify and maintain run like checks; a rejoin names any other member as the primary. */
 static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ephor__Member *own)
 {
     const Ephor__Replication *r = policy_replication_of(policy, own->service);
@@ -183,6 +183,14 @@ static void add_replication(json_t *lines, const Ephor__Policy *policy, const Ep
     if (r->verify != NULL) {
         add_words(&line, "check", r->verify);
         buf_format(&line, " %u", r->synchronous);
+        add_line(lines, &line);
+    }
+    if (r->maintain != NULL) {
+        add_words(&line, "check", r->maintain);
+        add_word(&line, policy->nodes[own->node]->name);
+        for (size_t i = 0; i < policy->n_members; i++)
+            if (policy->members[i] != own && policy->members[i]->service == own->service)
+                add_word(&line, policy->nodes[policy->members[i]->node]->name);
         add_line(lines, &line);
     }
     for (size_t i = 0; i < policy->n_members && r->rejoin != NULL && r->rejoin->n_argv > 0; i++) {

@@ -25,6 +25,7 @@ struct plan {
         int port;       /* With 0, the nodes are asked. */
         int primary;    /* This is an index into the nodes. */
         int synchronous;
+        bool has_check_rule; /* pg_hba.conf asks the checks for a password. */
     } postgres;
     struct plan_controller {
         char name[ANSWER_SIZE], address[ANSWER_SIZE];

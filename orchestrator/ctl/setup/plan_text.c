@@ -88,26 +88,27 @@ static void put_postgres(const struct plan *plan, struct buf *out)
                "    replication : {\n"
                "      position = %s;\n"
                "      rejoin = %s;\n"
-               "      verify = %s;\n",
+               "      verify = %s;\n"
+               "      maintain = %s;\n"
+               "      interval = \"10s\";\n",
                SCRIPT("promote"), SCRIPT("demote"), SCRIPT("position"), SCRIPT("rejoin"),
-               SCRIPT("verify"));
+               SCRIPT("verify"), SCRIPT("maintain"));
     if (plan->postgres.synchronous > 0)
-        buf_format(
-            out,
-            "      synchronous = %d; # as in synchronous_standby_names\n"
-            "      # A lost primary can acknowledge nothing once its standbys have left it.\n"
-            "      detach = %s;\n"
-            "    };\n",
-            plan->postgres.synchronous, SCRIPT("detach"));
-    else
         buf_format(out,
-                   "      max_lag = 1048576; # If more bytes would be lost, you decide.\n"
-                   "    };\n"
-                   "    # A primary that is cut off closes its port and stops before another one "
-                   "is promoted.\n"
-                   "    fencing = \"lease\";\n"
-                   "    role_lease : { ports = [ %d ]; stop = %s; };\n",
-                   plan->postgres.port, SCRIPT("halt"));
+                   "      synchronous = %d; # as in synchronous_standby_names\n"
+                   "      # A primary that was paused beyond its lease finds no standby to confirm "
+                   "a commit.\n"
+                   "      detach = %s;\n",
+                   plan->postgres.synchronous, SCRIPT("detach"));
+    else
+        buf_text(out, "      max_lag = 1048576; # If more bytes would be lost, you decide.\n");
+    buf_format(out,
+               "    };\n"
+               "    # A primary that is cut off closes its port and stops before another one "
+               "is promoted.\n"
+               "    fencing = \"lease\";\n"
+               "    role_lease : { ports = [ %d ]; stop = %s; };\n",
+               plan->postgres.port, SCRIPT("halt"));
     buf_text(out, "  };\n};\n");
 }
 
@@ -155,6 +156,8 @@ static void put_guarding(const struct plan *plan, struct buf *out)
              "\n# Runs against each member; $ADDRESS$ is the address of its node.\nchecks : {\n");
     if (plan->postgres.is_wanted) {
         buf_format(out, "  postgres : { type = \"postgres\"; port = %d;", plan->postgres.port);
+        if (plan->postgres.has_check_rule)
+            put_setting(out, "database", "ephor_check");
     } else if (plan->check[0] == 'h') {
         buf_text(out, "  http : { type = \"http\";");
         put_setting(out, "url", plan->check);
@@ -162,8 +165,9 @@ static void put_guarding(const struct plan *plan, struct buf *out)
     } else {
         buf_format(out, "  tcp : { type = \"tcp\"; port = %s;", plan->check);
     }
-    put_setting(out, "interval", "1s");
-    put_setting(out, "timeout", "2s");
+    /* Each check of PostgreSQL starts a process there, and a failover waits for longer anyway. */
+    put_setting(out, "interval", plan->postgres.is_wanted ? "3s" : "1s");
+    put_setting(out, "timeout", plan->postgres.is_wanted ? "3s" : "2s");
     /* Two controllers confirm a failure at once. The one that is left has to repeat its check. */
     if (plan->controller_count == 2)
         put_setting(out, "retry", "150ms");

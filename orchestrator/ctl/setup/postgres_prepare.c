@@ -95,6 +95,7 @@ static bool provide_logins(struct preparation *p)
         out_error("%s", e.text);
         return false;
     }
+    p->plan->postgres.has_check_rule = true;
     return visit_all(p, admit) && visit_all(p, log_in);
 }
 
@@ -106,9 +107,7 @@ static bool install(const struct login_session *session, void *data)
     if (!node_program_copy_script(p->ctl, session, POSTGRES_SCRIPT) ||
         !request(session, p->plan, "position", "", "", "the script does not work"))
         return false;
-    /* Only the lease of the role cannot do without ephor-node. */
-    return p->ctl->setup.copies_program || node_program_copy(p->ctl, session, false) ||
-           p->plan->postgres.synchronous > 0;
+    return p->ctl->setup.copies_program || node_program_copy(p->ctl, session, false);
 }
 
 /* An enrolled primary needs Ephor after its next boot, so this comes after all that may fail. */

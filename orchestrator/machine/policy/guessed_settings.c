@@ -313,6 +313,9 @@ static void add_replication(struct buf *s, const Ephor__Replication *r)
     setting_number(s, "replication.synchronous", r->synchronous);
     setting_duration(s, "replication.interval", r->interval_ms);
     setting_duration(s, "replication.catch_up", r->catch_up_ms);
+    add_action(s, "replication.maintain.command", "replication.maintain.timeout", r->maintain);
+    if (r->patience_ms != 0)
+        setting_duration(s, "replication.patience", r->patience_ms);
 }
 
 void guess_service(struct buf *s, const struct policy_objects *objects, uint32_t i)
@@ -353,7 +356,10 @@ void guess_service(struct buf *s, const struct policy_objects *objects, uint32_t
     setting_number(s, "restart_tries", service->restart_tries);
     setting_number(s, "restart_budget", service->restart_budget);
     setting_duration(s, "restart_window", service->restart_window_ms);
-    setting_duration(s, "restart_grace", service->restart_grace_ms);
+    bool has_agent =
+        service->restart != NULL && ocf_is_agent(service->restart->argv, service->restart->n_argv);
+    if (service->restart_grace_ms != (has_agent ? AGENT_GRACE_MS : DEFAULT_GRACE_MS))
+        setting_duration(s, "restart_grace", service->restart_grace_ms);
     setting_duration(s, "hold_down", service->hold_down_ms);
     setting_text(s, "failback", service->failback_auto ? "auto" : "manual");
     setting_duration(s, "failback_after", service->failback_after_ms);

@@ -1,5 +1,6 @@
 #include "orchestrator/machine/policy/policy_replication.h"
 
+#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/replication/replication.h"
 
 const Ephor__Replication *policy_replication_of(const Ephor__Policy *policy, size_t service)
@@ -28,7 +29,7 @@ int policy_replication_validate(const struct packed_policy *policy, struct errbu
              has_member = field_find(&walk, POLICY_MEMBERS, &member))
             members += field_value(&member.data, MEMBER_SERVICE) == r->service;
         if (members != r->members || members > REPLICAS_MAX || r->synchronous >= members ||
-            !has_command(r->position) || r->interval_ms == 0)
+            !has_command(r->position) || r->interval_ms == 0 || r->patience_ms > LEASE_MAX_MS)
             return err_set(e, ERR_INVALID, "replication %zu is incomplete or out of order", i);
     }
     return ERR_OK;
@@ -54,6 +55,8 @@ void policy_replication_fill(const Ephor__Policy *policy, struct core *core)
         to->interval_ms = from->interval_ms;
         to->position_timeout_ms = from->position->timeout_ms;
         to->catch_up_ms = from->catch_up_ms;
+        to->patience_ms = from->patience_ms != 0 ? from->patience_ms : DEFAULT_PATIENCE_MS;
+        to->unpromotable = from->unpromotable;
         to->rejoin_timeout_ms = has_command(from->rejoin) ? from->rejoin->timeout_ms : 0;
         to->detach_timeout_ms = has_command(from->detach) ? from->detach->timeout_ms : 0;
         replicas += (int32_t)from->members;

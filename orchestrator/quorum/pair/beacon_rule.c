@@ -80,7 +80,7 @@ void beacon_note_probe(struct beacon_view *view, const struct beacon_probe *prob
     if (probe->ended_ms - view->until_ms > gateway_gap_max_ms(x_ms))
         end_run(view);
     gateway_note_probe(&view->gateway, &plain, x_ms);
-    if ((was_heard || is_sole) && probe->asked_ms > view->outranked_ms) {
+    if ((was_heard || (is_sole && !view->is_unproven)) && probe->asked_ms > view->outranked_ms) {
         view->since_ms = view->since_ms == 0 ? probe->asked_ms : view->since_ms;
         view->until_ms = probe->asked_ms > view->until_ms ? probe->asked_ms : view->until_ms;
         view->has_listened |= view->until_ms > view->since_ms;
@@ -125,9 +125,17 @@ int64_t beacon_owns_until_ms(const struct beacon_view *view, int64_t x_ms)
     return has_owned(view, x_ms) ? view->until_ms + gateway_gap_max_ms(x_ms) : 0;
 }
 
-bool beacon_lets_sole_voter_extend(const struct beacon_view *view)
+int64_t beacon_sole_voter_extends_until_ms(const struct beacon_view *view, int64_t x_ms)
 {
-    return view->has_listened && view->outranked_ms == 0;
+    if (!view->has_listened || view->outranked_ms != 0)
+        return 0;
+    return view->is_unproven ? beacon_owns_until_ms(view, x_ms) : INT64_MAX;
+}
+
+bool beacon_has_proof(const struct beacon_view *view, int64_t takeover_ms, int64_t x_ms)
+{
+    return has_owned(view, x_ms) && view->since_ms < takeover_ms &&
+           view->until_ms - takeover_ms > view->proof_ms + gateway_silence_ms(x_ms);
 }
 
 enum beacon_takeover beacon_judge_takeover(const struct beacon_view *view, int64_t now_ms,
@@ -135,6 +143,9 @@ enum beacon_takeover beacon_judge_takeover(const struct beacon_view *view, int64
 {
     if (now_ms >= beacon_owns_until_ms(view, x_ms) || !gateway_is_silent(&view->gateway, x_ms))
         return BEACON_WAIT;
-    return gateway_allows_takeover(&view->gateway, now_ms, x_ms) ? BEACON_TAKE_OVER
-                                                                 : BEACON_STAND_IN;
+    if (gateway_allows_takeover(&view->gateway, now_ms, x_ms))
+        return BEACON_TAKE_OVER;
+    bool was_brief =
+        view->contact_ms != 0 && view->gateway.silent_since_ms - view->contact_ms < view->proof_ms;
+    return was_brief ? BEACON_TAKE_OVER_LATE : BEACON_STAND_IN;
 }

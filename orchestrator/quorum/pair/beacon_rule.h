@@ -36,7 +36,9 @@ struct beacon_view {
     int64_t answered_ms;        /* the last question that the gateway answered */
     int64_t outranked_ms;       /* 0: not since it has last owned the link */
     int64_t doubted_ms;         /* when it last was a sole voter on a link that was not vacant */
+    int64_t proof_ms;           /* PROOF_MS if a takeover awaits a proof before it touches data */
     uint32_t vacant_probes;
+    bool is_unproven;  /* It is a sole voter that lacks this proof, and so needs answers. */
     bool has_listened; /* since its start, long enough to receive a beacon of an owner */
     bool is_vacant;    /* No node holds an address for another history. */
 };
@@ -58,10 +60,18 @@ void beacon_note_received(struct beacon_view *view, const struct beacon *own,
 /* Before this time it may acquire addresses and run commands, and as a keeper extend leases. */
 int64_t beacon_owns_until_ms(const struct beacon_view *view, int64_t x_ms);
 
-/* An extension creates nothing, so a sole voter goes on with it through a gap. */
-bool beacon_lets_sole_voter_extend(const struct beacon_view *view);
+/* An extension creates nothing, so a proven sole voter goes on with it through a gap. */
+int64_t beacon_sole_voter_extends_until_ms(const struct beacon_view *view, int64_t x_ms);
 
-enum beacon_takeover { BEACON_WAIT, BEACON_STAND_IN, BEACON_TAKE_OVER };
+/* Has it owned the link since then, until the other controller can no longer take over late? */
+bool beacon_has_proof(const struct beacon_view *view, int64_t takeover_ms, int64_t x_ms);
+
+enum beacon_takeover {
+    BEACON_WAIT,
+    BEACON_STAND_IN,
+    BEACON_TAKE_OVER_LATE, /* The other controller may have taken over, but cannot have a proof. */
+    BEACON_TAKE_OVER,
+};
 enum beacon_takeover beacon_judge_takeover(const struct beacon_view *view, int64_t now_ms,
                                            int64_t x_ms);
 

@@ -122,7 +122,9 @@ void history_facts_part(struct quorum *q, bool is_new_term)
     bool is_known = known->generation == generation->id && known->partner == parting.partner &&
                     (!parting.has_rival || known->hold == DATA_HOLD_RIVAL) &&
                     !has_unreported_break(q);
-    if (is_new_term || (!is_known && q->pair.partings_pending == 0))
+    parting.uses_beacons = pair_beacons_are_used(q);
+    parting.is_proven = !is_new_term && is_known && pair_beacons_have_proof(q);
+    if (is_new_term || ((!is_known || parting.is_proven) && q->pair.partings_pending == 0))
         propose_parting(q, &parting);
 }
 

@@ -6,6 +6,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/ledger/data.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
@@ -70,6 +71,26 @@ static int64_t x_of(const struct quorum *q)
 int64_t pair_beacons_own_until_ms(const struct quorum *q)
 {
     return beacon_owns_until_ms(&q->pair.beacons.view, x_of(q));
+}
+
+bool pair_beacons_have_proof(const struct quorum *q)
+{
+    const struct pair_beacons *b = &q->pair.beacons;
+    return b->view.is_unproven && b->takeover_ms != 0 &&
+           now_mono_ms() < pair_beacons_own_until_ms(q) &&
+           q->machine.core->parting.hold == DATA_HOLD_STALE &&
+           beacon_has_proof(&b->view, b->takeover_ms, x_of(q));
+}
+
+/* The other controller has the committed policy, or the newest one. */
+static void watch_proof(struct quorum *q)
+{
+    struct beacon_view *view = &q->pair.beacons.view;
+    const struct core *core = quorum_newest(q)->core, *committed = q->machine.core;
+    view->is_unproven = is_sole_voter(q) && committed != NULL && committed->parting.proof_ms != 0;
+    bool has_time = committed != NULL && parting_has_time_for_proof(committed) &&
+                    parting_has_time_for_proof(core);
+    view->proof_ms = has_time || view->is_unproven ? PROOF_MS : 0;
 }
 
 /* A machine that sends but does not receive can neither keep nor take over. */
@@ -249,6 +270,7 @@ void pair_beacons_work(struct quorum *q)
     b->is_data_astray &= !b->view.is_vacant;
     if (!pair_beacons_are_used(q))
         return;
+    watch_proof(q);
     watch_block(q);
     watch_stalemate(q);
     if (is_sole_voter(q) && !b->view.is_vacant) /* The pair may form before any probe has ended. */
@@ -337,13 +359,15 @@ void pair_beacons_take_over(struct quorum *q)
     if (verdict == BEACON_WAIT || q->is_leading || is_sole_voter(q) || !is_able(q, &status) ||
         q->stop.has_begun || q->catch_up.is_running || quorum_newest(q)->core == NULL)
         return;
-    if (verdict == BEACON_TAKE_OVER &&
+    if (verdict != BEACON_STAND_IN && (verdict == BEACON_TAKE_OVER || !b->is_data_astray) &&
         roster_is_pair_for(engine_members(q->engine), q->controller) &&
         takeover_begin(q, TAKEOVER_BY_GATEWAY,
                        "the gateway answers, and the other controller does not")) {
         engine_status(q->engine, &status);
-        q->pair.unrivalled_term = status.term;
+        q->pair.unrivalled_term = verdict == BEACON_TAKE_OVER ? status.term : 0;
+        b->takeover_ms = now_mono_ms();
     } else if (!b->is_data_astray) {
+        b->takeover_ms = 0;
         takeover_begin(q, TAKEOVER_AS_STAND_IN,
                        "the gateway answers, and the other controller has not been heard");
     }
@@ -366,9 +390,11 @@ void pair_beacons_limit_lead(const struct quorum *q, Ephor__Lead *lead)
     lead->acquire_until_ms = until_ms > 0 ? until_ms : 1;
     if (until_ms < lead->fresh_until_ms)
         lead->fresh_until_ms = until_ms;
-    if (beacon_lets_sole_voter_extend(&b->view))
-        return;
-    lead->extend_until_ms = lead->short_until_ms = 0;
+    until_ms = beacon_sole_voter_extends_until_ms(&b->view, x_of(q));
+    if (until_ms < lead->extend_until_ms)
+        lead->extend_until_ms = until_ms;
+    if (until_ms < lead->short_until_ms)
+        lead->short_until_ms = until_ms;
     /* A controller without a disk leaves its addresses for the stand-in to extend. */
     lead->withdraws = b->view.outranked_ms != 0 && q->is_storage_ok;
 }

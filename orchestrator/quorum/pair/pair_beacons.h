@@ -16,6 +16,7 @@ struct pair_beacons {
     int64_t unserved_ms;  /* when no machine last answered for a held address without data */
     int64_t give_way_ms;  /* from when this one lets it; 0: it does not */
     int64_t blocked_ms;   /* since when beacons are all that arrives; 0: they are not */
+    int64_t takeover_ms;  /* of one that is up to date; 0: there was none in this run */
     int64_t outbid_ms, tested_ms;
     uint32_t unanswered; /* tests since the last beacon of another controller */
     bool is_called;      /* The leader has a beacon to answer. */
@@ -27,6 +28,7 @@ void pair_beacons_work(struct quorum *q);
 void pair_beacons_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 void pair_beacons_take_over(struct quorum *q);
 int64_t pair_beacons_own_until_ms(const struct quorum *q); /* 0: it does not own the link */
+bool pair_beacons_have_proof(const struct quorum *q);      /* that the state machine waits for */
 
 /* Returns true if the controllers have contact, but their beacons do not arrive. */
 bool pair_beacons_are_lost(const struct quorum *q);

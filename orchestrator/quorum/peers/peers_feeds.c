@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/core/replication/standbys.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -133,6 +134,27 @@ static char **paused_nodes(const struct quorum *q, size_t *count)
     return names;
 }
 
+/* The list has one allocation: its pointers, and behind them its messages. */
+static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, size_t *count)
+{
+    const struct core *core = q->machine.core;
+    *count = core == NULL || core->rules < RULES_PATIENCE ? 0 : core->shape.replications;
+    if (*count == 0)
+        return NULL;
+    Ephor__ReplicationDuty **list =
+        calloc(*count, sizeof(Ephor__ReplicationDuty *) + sizeof(Ephor__ReplicationDuty));
+    PRE(list != NULL);
+    for (uint32_t i = 0; i < *count; i++) {
+        const struct replication *r = replication_at(core, i);
+        list[i] = (Ephor__ReplicationDuty *)(void *)(list + *count) + i;
+        ephor__replication_duty__init(list[i]);
+        list[i]->service = (char *)(uintptr_t)service_name(core_service(core, r->service));
+        list[i]->hurries = standbys_need_watching(core, r);
+        list[i]->maintained = standbys_find_maintained(core, r);
+    }
+    return list;
+}
+
 static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
@@ -152,6 +174,8 @@ static void send_lead(struct quorum *q, bool is_forced)
     lead.leaving = leaving_nodes(q, true, &lead.n_leaving);
     lead.dismissed = leaving_nodes(q, false, &lead.n_dismissed);
     lead.paused = lead.leading ? paused_nodes(q, &lead.n_paused) : NULL;
+    if (lead.leading && !lead.keeping)
+        lead.replications = list_replication_duties(q, &lead.n_replications);
     lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
     lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
     if (is_forced || is_news(&lead, &q->last_lead))
@@ -160,6 +184,8 @@ static void send_lead(struct quorum *q, bool is_forced)
     free(lead.leaving);
     free(lead.dismissed);
     free(lead.paused);
+    free(lead.replications);
+    lead.replications = NULL;
     lead.doubted = lead.leaving = lead.dismissed = lead.paused = NULL;
     q->last_lead = lead;
     q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;

@@ -27,7 +27,7 @@ struct order_list {
         Ephor__Service *service;
         char **argv;
         char *partners[PARTNERS_MAX];
-    } * orders;
+    } *orders;
     size_t count, capacity;
     bool is_cut;           /* out of memory */
     Ephor__Fence **fences; /* FENCES_MAX for each node; made when the first is to be fenced */
@@ -270,6 +270,7 @@ static void add_order(void *data, const struct order *order)
             return;
         to->lease_ms = vip->granted_lease_ms;
         to->guarded = vip->is_guarded;
+        to->patient = vip->role_grace_ms != 0 || vip_is_patient(core, vip);
         to->short_lease_ms = order->kind == ORDER_HOLD ? profile_short_lease_ms(core, vip) : 0;
         to->dismisses = order->kind == ORDER_RELEASE && vip->role.dismisses;
         to->serves = order->serves;

@@ -251,7 +251,7 @@ static void find_held_services(struct view *view)
         const struct service *s = core_service(view->core, i);
         char object[ID_SIZE], copies[LINE_SIZE];
         struct decision d;
-        if (!data_hold_decides(view->core, i, NULL, &d))
+        if (!data_hold_decides(view->core, i, NULL, &d) || d.rule == RULE_PATIENCE)
             continue;
         text_format(object, sizeof(object), "data of %s", service_name(s));
         struct diagnosis *advice =

@@ -225,6 +225,8 @@ static void read_position(struct core_cluster *c, int32_t s, int32_t n, bool is_
     reader->written_ms[n][1] = reader->written_ms[n][0];
     if (!core_cluster_reaches(c, n) || gen_data_position(c->w, 0, s, n, text) != 0)
         member->problem = TEXT("it does not answer");
+    if (core_cluster_reaches(c, n))
+        member->server = gen_data_state(c->w, s, n);
     if (text_starts_with(text, "primary")) {
         memcpy(reader->written[n][0], text, GEN_POSITION_SIZE);
         reader->written_ms[n][0] = now_ms;

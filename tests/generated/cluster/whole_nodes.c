@@ -98,6 +98,13 @@ static void on_question(struct whole_call *call)
         whole_channel_tell(q->channel, line);
     text_format(line, sizeof(line), "%ld=%d", q->inquiry.number, status);
     whole_channel_tell(q->channel, line);
+    enum server_state state = q->inquiry.is_monitor
+                                  ? SERVER_UNTOLD
+                                  : gen_data_state(w, q->inquiry.service, call->node->index);
+    text_format(line, sizeof(line), "%ld!state=%s it is down", q->inquiry.number,
+                state == SERVER_STOPPED ? "stopped" : "broken");
+    if (state != SERVER_UNTOLD)
+        whole_channel_tell(q->channel, line);
     text_format(line, sizeof(line), "%ld.", q->inquiry.number);
     whole_channel_tell(q->channel, line);
 }

@@ -6,8 +6,8 @@
 #include <string.h>
 
 enum {
-    /* The interval, the timeout and 30 s; a reading that is older makes the loss unknown. */
-    UNREAD_WRITES = (2000 + 5000 + 30000) / GEN_WRITE_MS,
+    /* The interval, the timeout, the patience and 30 s; an older reading makes the loss unknown. */
+    UNREAD_WRITES = (2000 + 5000 + 10000 + 30000) / GEN_WRITE_MS,
     /* The log gets the reading of the previous round, and only every five seconds. */
     UNLOGGED_MS = 10000,
     /* The manual adds site_wait, and the defaults of fence_after and of a fence device. */
@@ -47,7 +47,7 @@ static const char *find_flaw(const struct gen_judge *j, int32_t s, int32_t node,
     if (gen_is(service, TRAIT_SYNCHRONOUS))
         return "confirmed";
     if (old != GEN_NONE && old != node && j->nodes[old].reached_ms <= j->records[s].served_ms &&
-        gen_runs(j->w, s, old))
+        (gen_runs(j->w, s, old) || (j->w->instances[s][old].is_parked && gen_is_reached(j, old))))
         return "planned";
     if (count_known_loss(j, s, node) > max_lag)
         return "beyond-max-lag";
@@ -83,7 +83,8 @@ void gen_writes_check_command(struct gen_judge *j, const struct gen_command *c)
                                   !w->instances[c->service][c->node].is_self_started
                               ? c->node
                               : GEN_NONE;
-    if (c->verb != DO_PROMOTE || !gen_runs(w, c->service, c->node))
+    if (c->verb != DO_PROMOTE ||
+        (!gen_runs(w, c->service, c->node) && !gen_data_tells_state(w, c->service)))
         return;
     int64_t lost = gen_data_missing(w, c->service, c->node);
     const char *flaw = find_flaw(j, c->service, c->node, lost);

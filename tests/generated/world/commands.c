@@ -53,6 +53,7 @@ void gen_instance_boot(struct gen_world *w, int32_t s, int32_t node)
     bool is_enabled = !gen_is(service, TRAIT_ACTIVE_ONLY) && !gen_is(service, TRAIT_AGENT);
     gen_world_cure(w, ON_HANG, s, node);
     instance->is_promoted &= starts_itself;
+    instance->is_parked = false;
     if (gen_has(service->members, node) && can_run(w, s, node) && (starts_itself || is_enabled))
         instance->definitions = GEN_BIT(service->definition);
     instance->is_self_started = gen_is_exclusive(service) && gen_is_active(w, s, node);
@@ -133,6 +134,11 @@ int64_t gen_command_begin(struct gen_world *w, struct gen_command command)
 static void end_stop(struct gen_world *w, const struct gen_command *command)
 {
     struct gen_instance *instance = &w->instances[command->service][command->node];
+    if (command->verb == DO_DEMOTE && gen_data_tells_state(w, command->service) &&
+        (instance->is_promoted || instance->definitions == 0)) {
+        instance->definitions = 0;
+        instance->is_parked = true;
+    }
     /* A restart by a plain command keeps the role, as that of a database does. */
     if (command->verb != DO_RESTART || gen_is(&w->in.services[command->service], TRAIT_AGENT))
         instance->is_promoted = false;
@@ -147,8 +153,10 @@ static bool end_start(struct gen_world *w, const struct gen_command *command)
 {
     int32_t s = command->service, n = command->node;
     struct gen_instance *instance = &w->instances[s][n];
-    if (!can_run(w, s, n) || (command->verb == DO_PROMOTE && !gen_runs(w, s, n)))
+    if (!can_run(w, s, n) ||
+        (command->verb == DO_PROMOTE && !gen_runs(w, s, n) && !gen_data_tells_state(w, s)))
         return false;
+    instance->is_parked = false;
     instance->is_self_started &= instance->is_promoted && command->verb != DO_PROMOTE;
     instance->definitions |= GEN_BIT(command->definition);
     if (command->verb == DO_REJOIN)
@@ -179,7 +187,8 @@ int gen_command_end(struct gen_world *w, int32_t s, int32_t n)
         end_role(instance);
     if (fails_after_its_work(&command))
         end_start(w, &command);
-    if (command.verb == DO_DETACH && gen_runs(w, s, n) && !instance->is_promoted)
+    if (command.verb == DO_DETACH && (gen_runs(w, s, n) || gen_data_tells_state(w, s)) &&
+        !instance->is_promoted)
         instance->copy.source = GEN_NONE;
     else if (command.verb == DO_DETACH ||
              (command.status == 0 && !is_end && !end_start(w, &command)))

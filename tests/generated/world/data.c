@@ -155,6 +155,19 @@ static void append(char text[GEN_POSITION_SIZE], const char *more)
     text_copy(text + strlen(text), GEN_POSITION_SIZE - strlen(text), more);
 }
 
+bool gen_data_tells_state(const struct gen_world *w, int32_t service)
+{
+    const struct gen_service *s = &w->in.services[service];
+    return gen_is(s, TRAIT_REPLICATED) && !gen_is(s, TRAIT_AGENT) && s->stop_ms % 2 == 1;
+}
+
+enum server_state gen_data_state(const struct gen_world *w, int32_t service, int32_t node)
+{
+    if (!gen_data_tells_state(w, service) || gen_runs(w, service, node))
+        return SERVER_UNTOLD;
+    return w->instances[service][node].is_parked ? SERVER_STOPPED : SERVER_BROKEN;
+}
+
 /* "primary synchronous=1 b3:40 b0:17", and a second line. */
 int gen_data_position(struct gen_world *w, int32_t controller, int32_t s, int32_t node,
                       char text[GEN_POSITION_SIZE])
@@ -163,7 +176,8 @@ int gen_data_position(struct gen_world *w, int32_t controller, int32_t s, int32_
     const struct gen_instance *instance = &w->instances[s][node];
     char word[40];
     text[0] = '\0';
-    if (!gen_runs(w, s, node) || gen_has(w->now.instances[s][node], ON_HANG))
+    bool has_files = gen_data_tells_state(w, s) && !instance->is_promoted;
+    if (gen_runs(w, s, node) ? gen_has(w->now.instances[s][node], ON_HANG) : !has_files)
         return gen_runs(w, s, node) ? GEN_MONITOR_HANGS : 1;
     gen_data_write(w);
     w->observer.on_position(w->observer.data, s, node, controller);

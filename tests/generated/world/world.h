@@ -4,6 +4,7 @@
 #ifndef TESTS_GENERATED_WORLD_H
 #define TESTS_GENERATED_WORLD_H
 
+#include "orchestrator/core/replication/server_state.h"
 #include "tests/generated/plan/plan.h"
 
 #define GEN_NEVER INT64_MAX
@@ -75,6 +76,7 @@ struct gen_instance {
     uint32_t definitions; /* It runs with these, as bits. */
     bool is_promoted;
     bool is_halting;      /* Its stop has begun, so it serves no more. */
+    bool is_parked;       /* Its demotion has stopped it, and a promotion or a rejoin starts it. */
     bool is_self_started; /* It has become active without a command. */
     struct gen_command command;
     bool is_armed, is_expired; /* These concern the lease of its role. */
@@ -209,6 +211,11 @@ int64_t gen_data_extent(const struct gen_world *w, int32_t service, int32_t node
 int64_t gen_data_missing(const struct gen_world *w, int32_t service, int32_t node);
 
 /* Returns the exit status of the position command. */
+/* Half of the plain databases are like PostgreSQL: a demotion stops the server, and the position
+ * command reads its files and reports its state. */
+bool gen_data_tells_state(const struct gen_world *w, int32_t service);
+enum server_state gen_data_state(const struct gen_world *w, int32_t service, int32_t node);
+
 int gen_data_position(struct gen_world *w, int32_t controller, int32_t service, int32_t node,
                       char text[GEN_POSITION_SIZE]);
 

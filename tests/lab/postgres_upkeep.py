@@ -1,0 +1,218 @@
+"""What etc/databases/postgres does with stopped servers, archives, slots and the list of synchronous standbys."""
+import os
+import re
+import threading
+
+from lab import claim, wait_for
+from postgres_rounds import Postgres, Postgres18
+from postgres_script import diverge, run_cases, to
+from replicated import NODES, PATIENCE, write
+from scenario import scenario
+
+CASES = []
+
+
+def case(function):
+    CASES.append(function)
+    return function
+
+
+def end_of(m, n):
+    return re.search(r"^\w+ unit=bytes synchronous=\d+ (.*)", m.run(n, "position"), re.M).group(1)
+
+
+def restart_with(m, *settings):
+    for n in reversed(NODES):
+        m.ask(n, *(f"ALTER SYSTEM SET {setting}" for setting in settings))
+        m.lab.lab("on", n, "sh", "-c", "/run/node/server stop; /run/node/server start")
+    m.wait_for_row(1, "pg_stat_replication WHERE state = 'streaming' OFFSET 1")
+
+
+def maintain(m, *nodes):
+    for n in nodes or NODES:
+        m.run(n, "maintain", f"n{n}", *(f"n{other}" for other in NODES if other != n))
+
+
+def slots(m, n):
+    return m.ask(n, "SELECT slot_name FROM pg_replication_slots ORDER BY 1")
+
+
+@case
+def a_demoted_primary_stays_stopped_and_shows_where_it_ended(m):
+    """The records end at all kinds of places in their pages and files."""
+    for old, new, size in (1, 2, 10), (2, 3, 8100), (3, 1, 3000000):
+        m.ask(old, f"SELECT pg_logical_emit_message(true, 'test', repeat('x', {size}))")
+        m.run(old, "demote")
+        claim(m.server.rows_on(old) is None and "state=stopped" in m.run(old, "position"), "it runs")
+        wait_for("the standby has the same end", lambda: end_of(m, old) == end_of(m, new), PATIENCE / 9, 0.2)
+        m.run(new, "promote")
+        m.rejoin(new, *(n for n in NODES if n != new))
+
+
+@case
+def a_crashed_primary_gives_its_position_only_after_demote(m):
+    m.ask(1, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 20000))", "SELECT pg_switch_wal()")
+    m.wait_for_row(1, "pg_stat_replication WHERE flush_lsn = pg_current_wal_flush_lsn() OFFSET 1")
+    m.kill(1)
+    m.fails(1, ("position",), "state=broken")
+    m.run(1, "demote")
+    claim(end_of(m, 1) == end_of(m, 2), f"{end_of(m, 1)} {end_of(m, 2)}")
+    m.run(1, "promote")
+    claim(m.run(1, "position").startswith("primary"), "it was not promoted again")
+
+
+@case
+def rejoin_starts_a_crashed_standby_but_not_one_that_a_person_has_stopped(m):
+    m.kill(2)
+    m.lab.lab("on", 3, "/run/node/server", "stop")
+    claim("state=broken" in m.run(2, "position") and "state=" not in m.run(3, "position"), "they are not told apart")
+    m.rejoin(1, 2)
+    m.run(3, "demote")
+    m.fails(3, to(1), "stopped by hand")
+    m.run(3, "detach")
+    m.server.start(3)
+    m.wait_for_position(3, "state=broken it receives nothing")
+
+
+@case
+def a_full_server_says_that_it_is_alive(m):
+    sessions = []
+    try:
+        while True:
+            sessions.append(m.server.connect("n1"))
+    except OSError:
+        m.wait_for_position(1, "state=busy it has no free connection")
+    sessions.clear()
+    wait_for("it has room again", lambda: "state=" not in m.attempt(1, "position")[1], PATIENCE / 3, 0.2)
+
+
+@case
+def rejoin_keeps_the_rest_of_the_source(m):
+    m.ask(1, "CREATE ROLE copier LOGIN REPLICATION")
+    for n, user in (2, "absent"), (3, "copier"):
+        m.configure(n, f"SET primary_conninfo = 'host=10.77.0.11 user={user} application_name=n{n} "
+                       "options=''-c statement_timeout=7'' keepalives_idle=9'")
+    m.wait_for_row(3, "pg_stat_wal_receiver WHERE conninfo ~ 'copier' AND status = 'streaming'")
+    m.rejoin(1, 2)
+    m.run(3, "detach")
+    m.move(1, 2)
+    m.move(2, 1)
+    for n, user in (2, "postgres"), (3, "copier"):
+        source = m.ask(n, "SHOW primary_conninfo")[0]
+        claim(re.findall(r"(?:host|user)=(\S+)", source) == ["10.77.0.11", user] and
+              "options='-c statement_timeout=7' keepalives_idle=9" in source, source)
+
+
+def begin_archive(m):
+    for n in NODES:
+        m.lab.lab("on", n, "install", "-d", "-o", "postgres", "/run/node/data/archive")
+    restart_with(m, "archive_mode = on", "restore_command = 'cp ../archive/%f %p'",
+                 "archive_command = 'test ! -e ../blocked && test ! -e ../archive/%f && cp %p ../archive/%f'")
+
+
+@case
+def the_backlog_of_a_former_primary_reaches_the_archive(m):
+    begin_archive(m)
+    write(m.lab, 1, "data/blocked", "")
+    names = {m.ask(1, "SELECT pg_logical_emit_message(true, 'a', 'b')", "SELECT pg_walfile_name(pg_switch_wal())")[0]
+             for _ in range(3)}
+    m.move(1, 2)
+    m.wait_for_position(1, "state=broken .*unarchived")
+    os.remove(m.lab.path("n1", "data", "blocked"))
+    m.rejoin(2, 1)
+    claim(names <= set(os.listdir(m.lab.path("n1", "data", "archive"))), "the archive has a hole")
+    claim("state=" not in m.run(1, "position"), "it asks for another rejoin")
+
+
+@case
+def a_former_primary_rejoins_although_its_archive_has_the_new_timeline(m):
+    begin_archive(m)
+    diverge(m)
+    m.ask(1, "CHECKPOINT")
+    m.run(1, "halt")
+    history = "data/archive/00000002.history"
+    wait_for("the history is archived", lambda: os.path.exists(m.lab.path("n2", history)), PATIENCE / 3)
+    write(m.lab, 1, history, m.read(2, history))
+    m.lab.lab("on", 1, "/run/node/server", "start", check=False)
+    claim("discarded" in m.run(1, *to(2)) and m.server.rows_on(1) == {2}, "it was not rewound")
+
+
+@case
+def a_stopped_member_is_rewound_while_the_primary_writes(m):
+    diverge(m)
+    m.run(1, "halt")
+    has_rejoined = threading.Event()
+
+    def keep_writing():
+        session = m.server.connect("n2")
+        while not has_rejoined.is_set():
+            session.query("SELECT pg_logical_emit_message(false, 'test', 'x')")
+
+    threading.Thread(target=keep_writing, daemon=True).start()
+    try:
+        claim("discarded" in m.run(1, *to(2)) and m.server.rows_on(1) == {2}, "it was not rewound")
+    finally:
+        has_rejoined.set()
+
+
+@case
+def slots_survive_moves(m):
+    restart_with(m, "wal_level = logical")
+    m.ask(1, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')",
+          "SELECT pg_create_physical_replication_slot('backup', true)")
+    m.run(1, "enroll")
+    m.fails(1, ("verify",), "a move loses the slot changes")
+    maintain(m)
+    m.run(1, "verify")
+    m.wait_for_position(2, "state=broken it lacks the logical slot changes")
+    m.rejoin(1, 2, 3)
+    seen = ""
+    for row, (old, new) in enumerate(((1, 2), (2, 3), (3, 1))):
+        m.insert(old, row)
+        m.move(old, new)
+        seen += "".join(m.ask(new, "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)"))
+        claim({"backup", "changes", f"ephor_n{old}"} <= set(slots(m, new)), f"n{new} has {slots(m, new)}")
+        maintain(m)
+    claim(set(re.findall(r"id\[bigint\]:(\d)", seen)) == {"0", "1", "2"}, seen)
+    m.ask(1, "SELECT pg_drop_replication_slot('changes'), pg_drop_replication_slot('backup')")
+    maintain(m)
+    claim(slots(m, 2) == ["ephor_n3"] and m.run(2, "verify") == "", f"n2 has {slots(m, 2)}")
+
+
+@case
+def a_slot_that_was_left_behind_is_reported(m):
+    restart_with(m, "wal_level = logical")
+    m.ask(1, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+    m.move(1, 2)
+    m.wait_for_position(1, "state=warning only it has the slot changes")
+    m.ask(1, "SELECT pg_drop_replication_slot('changes')")
+    claim("state=" not in m.run(1, "position"), "the warning stays")
+
+
+@case
+def an_absent_standby_is_suspended_until_its_rejoin(m):
+    claim("listed=" not in m.run(1, "position"), "it tells a list that it does not manage")
+    maintain(m)
+    m.wait_for_position(1, "listed=n2 listed=n3\n")
+    m.kill(3)
+    m.wait_for_row(1, "pg_stat_replication HAVING count(*) = 1")
+    maintain(m, 1)
+    claim("absent" not in m.run(1, "position"), "one look has sufficed")
+    maintain(m, 1)
+    m.wait_for_position(1, "absent=n3 listed=n2\n")
+    m.kill(2)
+    maintain(m, 1, 1, 1)
+    m.wait_for_position(1, "absent=n3 listed=n2\n")
+    m.rejoin(1, 3)
+    m.wait_for_position(1, "listed=n2 listed=n3\n")
+    claim("synchronous" not in m.read(1, "data/pg/postgresql.auto.conf"), "it hides later edits of the list")
+
+
+@scenario(tier="slow", settle=False, nodes=3, needs=Postgres.needs, seconds=60)
+def real_database_postgres_upkeep(lab):
+    run_cases(Postgres(lab, 1), CASES)
+
+
+@scenario(tier="slow", settle=False, nodes=3, needs=Postgres18.needs, seconds=60)
+def real_database_postgres18_upkeep(lab):
+    run_cases(Postgres18(lab, 1), CASES)
