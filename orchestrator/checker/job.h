@@ -43,12 +43,14 @@ struct job_more { /* what most jobs need only while they run */
                             newest answer says; NULL: neither */
     uint8_t resource, offender_size; /* of the text: see struct check_more */
     uint32_t asked_from_s;           /* see struct result */
-    uint32_t found_s;   /* PASSIVE: when the last result was found, by its sender's clock */
-    bool is_overtaken;  /* During this run, the cluster has asked for a new result. */
-    bool is_superseded; /* During this run, the cluster has agreed that the target works again. */
-    uint8_t vote;       /* of the newest run */
-    int64_t began_ms;   /* What the next report tells has been so since then; 0: It is not known. */
-    int64_t failed_ms;  /* The failures before the newest results began then; 0: There were none. */
+    uint32_t found_s;     /* PASSIVE: when the last result was found, by its sender's clock */
+    int64_t recovered_ms; /* PASSIVE: when a result last ended a failure */
+    bool has_postponed;   /* PASSIVE: Later results wait in jobs.postponed. */
+    bool is_overtaken;    /* During this run, the cluster has asked for a new result. */
+    bool is_superseded;   /* During this run, the cluster has agreed that the target works again. */
+    uint8_t vote;         /* of the newest run */
+    int64_t began_ms;  /* What the next report tells has been so since then; 0: It is not known. */
+    int64_t failed_ms; /* The failures before the newest results began then; 0: There were none. */
     int64_t first_error_ms, last_error_ms; /* of the errors that the window is following */
     struct window window;
     int64_t retry_due_ms;          /* while the current or next run is a repetition; otherwise 0 */

@@ -154,6 +154,8 @@ void jobs_close(struct jobs *jobs)
     free(jobs->list);
     timer_free(jobs->timer);
     timer_free(jobs->relay.timer);
+    timer_free(jobs->postponed_timer);
+    ephor__passive_results__free_unpacked(jobs->postponed, NULL);
     buf_close(&jobs->relay.batch);
     shared_bytes_drop(jobs->policy);
     ephor__policy__free_unpacked(jobs->compared, NULL);

@@ -50,6 +50,8 @@ struct jobs {
     void *on_drained_data;
     struct json_t *trends; /* the warnings, by check; NULL until a list has arrived */
     int64_t started_ms;
+    Ephor__PassiveResults *postponed; /* NULL: There are none. */
+    struct timer *postponed_timer;    /* NULL until it is needed */
 };
 
 /* 0 or ERR_NOMEM. loop, http and reporter are borrowed. */

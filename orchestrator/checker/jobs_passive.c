@@ -7,6 +7,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/checker/job.h"
 #include "orchestrator/machine/fact_message.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
@@ -50,6 +51,45 @@ static void set_received(struct job_more *more, int64_t received_wall_ms)
     more->received_ms = now_mono_ms() - (age_ms > 0 ? age_ms : 0);
 }
 
+static void on_postponed(void *data)
+{
+    struct jobs *jobs = data;
+    Ephor__PassiveResults *results = jobs->postponed;
+    jobs->postponed = NULL;
+    for (size_t i = 0; i < jobs->count; i++)
+        if (jobs->list[i]->more != NULL)
+            jobs->list[i]->more->has_postponed = false;
+    jobs_take_passive(jobs, results);
+    ephor__passive_results__free_unpacked(results, NULL);
+}
+
+/* Only the newest opinion is reported. A failure that follows a recovery at once, as in a spool,
+ * would look like the earlier one and keep its acknowledgement, so the recovery gets a moment. */
+static bool postpone(struct jobs *jobs, struct job_more *more, const Ephor__PassiveResult *result)
+{
+    enum { RECOVERY_MS = 500, POSTPONED_MAX = 100000 };
+    bool is_early = result->state != EPHOR__STATE__STATE_OK && more->recovered_ms != 0 &&
+                    now_mono_ms() < more->recovered_ms + RECOVERY_MS;
+    if ((!is_early && !more->has_postponed) ||
+        (jobs->postponed != NULL && jobs->postponed->n_results == POSTPONED_MAX))
+        return false;
+    if (jobs->postponed_timer == NULL)
+        jobs->postponed_timer = timer_new(jobs->context.loop, on_postponed, jobs);
+    PRE(jobs->postponed_timer != NULL);
+    if (jobs->postponed == NULL) {
+        jobs->postponed = ephor__passive_results__unpack(NULL, 0, NULL);
+        PRE(jobs->postponed != NULL);
+        timer_start(jobs->postponed_timer, RECOVERY_MS, 0);
+    }
+    Ephor__PassiveResults *list = jobs->postponed;
+    list->results = realloc(list->results, (list->n_results + 1) * sizeof(Ephor__PassiveResult *));
+    PRE(list->results != NULL);
+    list->results[list->n_results] = (Ephor__PassiveResult *)message_copy(&result->base);
+    PRE(list->results[list->n_results] != NULL);
+    list->n_results++;
+    return more->has_postponed = true;
+}
+
 static void take_result(struct jobs *jobs, struct job *job, const Ephor__PassiveResult *result)
 {
     struct observation o = {.state = (Ephor__State)((unsigned)result->state % 4)};
@@ -59,12 +99,17 @@ static void take_result(struct jobs *jobs, struct job *job, const Ephor__Passive
     if (is_restored && job->is_known)
         return;
     struct job_more *more = job_change_more(jobs, job);
+    if (more != NULL && postpone(jobs, more, result))
+        return;
     if (more != NULL) {
         int64_t now_s = now_wall_ms() / 1000;
         if (passive_is_late(result->time_s, more->found_s, now_s))
             return;
         more->found_s = passive_found_s(result->time_s, now_s);
         set_received(more, received_wall_ms);
+        if (o.state == EPHOR__STATE__STATE_OK && job->is_known && job->opinion != STATE_OK &&
+            job->opinion != STATE_UNKNOWN)
+            more->recovered_ms = now_mono_ms();
     }
     if (is_dated && now_wall_ms() - received_wall_ms >= job->check->fresh_ms &&
         job->check->fresh_ms > 0) {

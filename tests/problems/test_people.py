@@ -119,6 +119,15 @@ def test_a_pager_rings_for_each_step_and_all_incidents_close(office):
     claim([page.split()[0] for page in office.pages] == ["[WARNING]", "[CRITICAL]"], str(office.pages))
 
 
+def test_a_failure_right_after_a_recovery_is_a_new_problem(office):
+    office.begin(office.pager())
+    office.submit("h1", 2, "the first")
+    office.expect("it rings", lambda: len(office.pages) == 1)
+    office.ctl("ack", "h1")
+    request(office.socket, "/api/v1/passive", "h1\tjob\t0\tfine\nh1\tjob\t2\tthe second\n")
+    office.expect("the second failure rings", lambda: "the second" in office.pages[-1])
+
+
 def follow_a_worse_problem(office, setting):
     """Returns the kinds of the messages about h1, and the number of their incidents."""
     def posts():
