@@ -4,6 +4,7 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/machine/policy/guessed_source.h"
+#include "orchestrator/machine/policy/policy_forms.h"
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include <string.h>
@@ -126,7 +127,7 @@ void policy_text_write(const Ephor__Policy *policy, struct buf *out)
 
 bool policy_text_is_exact(const struct buf *text, const char *digest)
 {
-    char path[32], loaded[DIGEST_SIZE] = "";
+    char path[32], loaded[DIGEST_SIZE] = "", released[DIGEST_SIZE] = "";
     struct conf_report report;
     struct conf *conf = NULL;
     int fd = memfd_create("policy", MFD_CLOEXEC);
@@ -136,9 +137,11 @@ bool policy_text_is_exact(const struct buf *text, const char *digest)
         conf_load_flags(path, CONF_ELSEWHERE, &conf, &report);
     if (conf != NULL)
         policy_digest(conf_packed(conf), loaded);
+    if (conf != NULL && !digest_matches(loaded, digest))
+        policy_digest_in_form(conf_packed(conf), POLICY_FORM_0_4, released);
     if (fd >= 0)
         close(fd);
     conf_free(conf);
     conf_report_close(&report);
-    return digest_matches(loaded, digest);
+    return digest_matches(loaded, digest) || digest_matches(released, digest);
 }

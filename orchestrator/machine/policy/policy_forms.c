@@ -73,9 +73,11 @@ ProtobufCBinaryData policy_in_form(const ProtobufCBinaryData *policy, enum polic
     const struct policy_sections sections = policy_sections(policy);
     const ProtobufCBinaryData *known = form == POLICY_FORM_0_4 ? policy : &sections.expansion;
     ProtobufCBinaryData text = compressed_read(&sections.source, NULL);
-    ProtobufCBinaryData result = remove_written_defaults(&text) || form == POLICY_FORM_0_1
-                                     ? repack(known, &text, form)
-                                     : copy_bytes(known);
+    /* restart_grace has a bit, too, but the releases also keep it in their source. */
+    static const char grace[] = "\trestart_grace=";
+    bool differs = remove_written_defaults(&text) || form == POLICY_FORM_0_1 ||
+                   (text.len > 0 && memmem(text.data, text.len, grace, strlen(grace)) != NULL);
+    ProtobufCBinaryData result = differs ? repack(known, &text, form) : copy_bytes(known);
     free(text.data);
     return result;
 }
