@@ -278,6 +278,7 @@ static void isolate(struct core *core, struct service *s, const char *why, struc
     note_unanswered_stop(core, s);
     move_set_phase(core, s, PHASE_ISOLATING, NEVER_MS);
     isolation_begin(core, number_of(core, s), why, effects);
+    move_end_promises(core, s, effects);
 }
 
 static void fence(struct core *core, struct service *s, const char *why, struct effects *effects)

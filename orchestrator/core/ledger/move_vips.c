@@ -1,10 +1,12 @@
 #include "orchestrator/core/ledger/move_vips.h"
 
+#include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/move_place.h"
 #include "orchestrator/core/ledger/move_state.h"
+#include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/sites.h"
 
 bool move_must_release(const struct core *core, const struct vip *vip)
@@ -21,6 +23,18 @@ void move_release_vips(struct core *core, struct service *s, struct effects *eff
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         if (move_must_release(core, core_vip(core, i)))
             vip_release(core, core_vip(core, i), effects);
+}
+
+void move_end_promises(struct core *core, const struct service *s, struct effects *effects)
+{
+    if (core->rules < RULES_PATIENCE || role_lease_find_flaw(core, s->from) != NULL)
+        return;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
+        struct vip *vip = core_vip(core, i);
+        if (move_must_release(core, vip) && node_is_unreachable(core_node(core, vip->holder)) &&
+            partners_keep(core, vip))
+            vip_release(core, vip, effects);
+    }
 }
 
 bool move_may_grant(const struct core *core, const struct vip *vip)

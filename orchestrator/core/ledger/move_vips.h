@@ -17,4 +17,7 @@ void move_await_vips(struct core *core, struct service *s);
 
 void move_grant_vips(struct core *core, struct service *s, struct effects *effects);
 
+/* An address that promises keep on a lost node runs out together with the role, not after it. */
+void move_end_promises(struct core *core, const struct service *s, struct effects *effects);
+
 #endif

@@ -142,6 +142,20 @@ static enum rule find_cause(const struct core *core, int32_t member)
     return has_alike(core, member) ? RULE_ALIKE : RULE_NONE;
 }
 
+/* To see a hang again takes a timeout, and a restart has just cured the same hang elsewhere. */
+static bool needs_same_cure(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (core->rules < RULES_EVIDENCE || !shared_cause_is_hanging(core, member))
+        return false;
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
+        if (core_member(core, i)->verdict <= STATE_WARNING &&
+            ledger_instance_of(core, i)->restarted_ms >= m->since_ms)
+            return true;
+    return false;
+}
+
 /* Returns whether a cause has changed. */
 static bool review_members(struct core *core, const struct service *s)
 {
@@ -154,7 +168,8 @@ static bool review_members(struct core *core, const struct service *s)
         if (shared == before)
             continue;
         core_change_member(core, m)->shared_cause = (uint8_t)shared;
-        if (before != RULE_NONE && shared != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL)
+        if (before != RULE_NONE && shared != RULE_DEPENDENCY && m->verdict == STATE_CRITICAL &&
+            !(before == RULE_ALIKE && needs_same_cure(core, i)))
             evidence_expire(core, i);
         /* Its restarts were bound to fail until now, and earn it no pause. */
         if (core->rules >= RULES_EVIDENCE && before == RULE_DEPENDENCY && !ledger_is_busy(m))
