@@ -67,6 +67,18 @@ AC_CHECK_LIB([zookeeper_mt], [zookeeper_init2], [have_zookeeper=yes],
   [have_zookeeper="no; install libzookeeper-mt-dev"])
 AM_CONDITIONAL([HAVE_ZOOKEEPER], [test "$have_zookeeper" = yes])
 
+dnl Debian 12 builds its packages with GCC 12, which knows C23 by the name of its draft.
+AC_MSG_CHECKING([for the option that selects C23])
+ephor_saved="$CFLAGS"
+for EPHOR_STANDARD in -std=c23 -std=c2x none; do
+  CFLAGS="$ephor_saved $EPHOR_STANDARD"
+  AC_COMPILE_IFELSE([AC_LANG_SOURCE([[@<:@@<:@nodiscard@:>@@:>@ int f(void);]])], [break])
+done
+CFLAGS="$ephor_saved"
+AC_MSG_RESULT([$EPHOR_STANDARD])
+AS_IF([test "$EPHOR_STANDARD" = none], [AC_MSG_ERROR([$CC does not compile C23; install GCC 16])])
+AC_SUBST([EPHOR_STANDARD])
+
 dnl Warnings, probed one by one so that another compiler still builds. Constants are enums here, also those that
 dnl are multiplied by fractions.
 EPHOR_CFLAGS=

@@ -9,6 +9,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#if __has_c_attribute(gnu::nonstring)
+[[gnu::nonstring]]
+#endif
 static const char magic[16] = "EPHOR DISK PAXOS";
 
 enum { LABEL_SIZE = 40, CONTROL_SIZE = 70 };

@@ -10,7 +10,7 @@ yardstick=
 if [ -f /usr/include/raft/uv.h ]; then
     yardstick=$build/tests/bench/libraft_yardstick
     read -ra cc <<<"${CC:-cc}"
-    "${cc[@]}" -O2 -std=gnu11 -I"$source" -o "$yardstick" "$source/tests/bench/libraft_yardstick.c" \
+    "${cc[@]}" -O2 -std=gnu2x -I"$source" -o "$yardstick" "$source/tests/bench/libraft_yardstick.c" \
         "$source/tests/bench/bench.c" -lraft -luv || exit
 fi
 settings=("100 1000" "50 300" "20 150" "10 50") loads=(1 8 64 256) err=0

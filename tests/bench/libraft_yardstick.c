@@ -4,7 +4,7 @@
  * proposed by one raft_apply(), as clients that know nothing of each other would do.
  * Needs libraft-dev (0.15 or 0.22), which Ephor itself does not; therefore no part of the build:
  *
- *   cc -O2 -Wall -Wextra -Wconversion -std=gnu11 -I. -o yardstick \
+ *   cc -O2 -Wall -Wextra -Wconversion -std=gnu2x -I. -o yardstick \
  *       tests/bench/libraft_yardstick.c tests/bench/bench.c -lraft -luv
  *   ./yardstick --elections 30 --heartbeat 100 --election 1000
  *   ./yardstick --commits 5 --outstanding 64

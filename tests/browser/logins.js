@@ -15,7 +15,7 @@ const DOWNTIME = "what=downtime&object=n1&for=1h";
 const work = fs.mkdtempSync(`${os.tmpdir()}/ephor-logins-`);
 const [hookPort, providerPort, ...ports] = freePorts(6);
 const c1 = new Controller(work, "c1", ports[0], hookPort), c2 = new Controller(work, "c2", ports[1], hookPort);
-/** @type {Awaited<ReturnType<start>>} */ let provider;
+/** @type {Awaited<ReturnType<typeof start>>} */ let provider;
 /** @type {import("playwright-core").Browser} */ let browser;
 /** @type {Page} */ let alice;
 /** @type {{kind: string, ack_url: string, items: {object: string}[]}[]} */ const notices = [];
@@ -42,7 +42,7 @@ const sees = (page, text) => page.locator("body").getByText(text).first().waitFo
 /** @param {import("playwright-core").BrowserContextOptions} options */
 const newPage = (options = {}) => browser.newPage({ ignoreHTTPSErrors: true, ...options });
 
-/** @param {ReturnType<Controller["ask"]>} asked @param {number} status */
+/** @param {ReturnType<typeof c1.ask>} asked @param {number} status */
 async function expect(asked, status, text = "") {
   const answer = await asked;
   assert.ok(answer.status === status && answer.text.includes(text), `wanted ${status} ${text}, got ${JSON.stringify(answer)}`);

@@ -12,7 +12,7 @@ skip() {
 }
 
 for tool in node npm chromium; do
-    command -v $tool >/dev/null || skip "there is no $tool (apt-get install nodejs npm chromium)"
+    command -v $tool >/dev/null || skip "there is no $tool (install Node.js 26 and chromium)"
 done
 "$here/modules.sh" || skip "npm could not bring what it needs, see $modules/npm.out"
 export NODE_PATH="$modules/node_modules"

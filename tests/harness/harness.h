@@ -67,6 +67,6 @@ void harness_add_test(const char *file, struct test_options (*read_options)(void
     {                                                                     \
         harness_add_test(__BASE_FILE__, name##_options);                  \
     }                                                                     \
-    static void body##_fn(int _i __attribute__((unused)))
+    static void body##_fn([[maybe_unused]] int _i)
 
 #endif

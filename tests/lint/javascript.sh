@@ -6,7 +6,7 @@ set -uo pipefail
 src=$(cd "$1" && pwd)
 cd "$2" || exit 1
 if ! "$src/tests/browser/modules.sh"; then
-    echo "tests/lint/javascript.sh:1: tool: npm could not install ESLint and TypeScript, see npm-modules/npm.out"
+    echo "tests/lint/javascript.sh:1: tool: npm could not install ESLint and TypeScript, which need Node.js 26: see npm-modules/npm.out"
     exit 1
 fi
 
@@ -22,13 +22,13 @@ mapfile -t in_node < <(checked tests)
 
 check_types() { # OPTION... FILE...; the exempt files that these import are not reported
     "$tools/tsc" --noEmit --allowJs --checkJs --strict --noImplicitReturns --skipLibCheck --pretty false \
-        --target es2022 --module node16 --moduleDetection force --lib es2022,dom,dom.iterable "$@" |
+        --module nodenext --moduleDetection force "$@" |
         grep -v '^ ' | grep -vF -f "$src/tests/lint/unannotated.txt"
 }
 
 found=$(
     "$tools/eslint" --config tests/lint/eslint.config.js "${in_browser[@]}" "${in_node[@]}" 2>&1
-    [ ${#in_browser[@]} = 0 ] || check_types --typeRoots /nonexistent "${in_browser[@]}"
-    check_types --types node "${in_node[@]}"
+    [ ${#in_browser[@]} = 0 ] || check_types --target es2022 --typeRoots /nonexistent "${in_browser[@]}"
+    check_types --target esnext --types node "${in_node[@]}"
 )
 [ -z "$found" ] || { printf '%s\n' "${found//$copy\//}"; exit 1; }

@@ -296,7 +296,7 @@ lint_tidy() {
     } | sort -u)
     tidy() { # [OPTION]: the files on the standard input
         xargs -P "$(nproc)" -I FILE clang-tidy-19 --quiet --config="$(cat "$here/clang-tidy.yml" && echo "${1:-}")" \
-            FILE -- -std=c11 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null |
+            FILE -- -std=c23 -D_GNU_SOURCE -I. -I"$build" "${flags[@]}" "${depth[@]}" 2>/dev/null |
             grep -E 'warning:|error:'
     }
     tell_all < <(tidied "$src" | only_analysed | grep -v '^tests/' | tidy)

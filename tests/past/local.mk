@@ -18,7 +18,7 @@ PAST_SOURCE = past/$(PAST_RELEASE)/source
 past_release_replay: $(srcdir)/tests/past/replay.c $(srcdir)/tests/past/log_format.h $(srcdir)/tests/past/local.mk
 	CC="$(CC)" CFLAGS="-O2 -g1" $(srcdir)/tests/lab/release.sh $(PAST_RELEASE) past/$(PAST_RELEASE) $(PAST_LIBS)
 	$(MKDIR_P) $(PAST_SOURCE)/tests/past && cp $(srcdir)/tests/past/log_format.h $(PAST_SOURCE)/tests/past/
-	$(CC) -std=c11 -O2 -g1 -D_GNU_SOURCE -I$(PAST_SOURCE) -I$(PAST_SOURCE)/build $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) \
+	$(CC) $(EPHOR_STANDARD) -O2 -g1 -D_GNU_SOURCE -I$(PAST_SOURCE) -I$(PAST_SOURCE)/build $(PROTOBUF_C_CFLAGS) $(XXHASH_CFLAGS) \
 	  -o $@ $(srcdir)/tests/past/replay.c $(addprefix $(PAST_SOURCE)/build/,$(PAST_LIBS)) \
 	  $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 

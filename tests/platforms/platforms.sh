@@ -36,6 +36,10 @@ test_debian() { # SUITE DIR
     # Behind a proxy with its own CA, npm has to trust what it trusts on this machine.
     [ -z "${NODE_EXTRA_CA_CERTS:-}" ] || cp -L "$NODE_EXTRA_CA_CERTS" "$2/etc/npm-ca.pem"
     run_in "$2" ./quickstart test
+    # The longer tests need a newer Node.js than Debian has.
+    cp -L "$(command -v node)" "$2/usr/local/bin/"
+    cp -r "$(dirname "$(readlink -f "$(command -v npm)")")/.." "$2/usr/local/lib/npm"
+    ln -s ../lib/npm/bin/npm-cli.js "$2/usr/local/bin/npm"
     run_in "$2" ${NODE_EXTRA_CA_CERTS:+NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem} ./quickstart test deep --resume
 }
 

@@ -6,7 +6,7 @@ source=$(cd "$1" && pwd)
 mkdir -p "$2/grafana-schema"
 cd "$2/grafana-schema"
 command -v npm >/dev/null || {
-    echo "npm is missing: apt-get install npm" >&2
+    echo "npm is missing: install Node.js 26" >&2
     exit 1
 }
 [ -f package.json ] || echo '{"private": true}' >package.json
