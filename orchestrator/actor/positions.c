@@ -70,7 +70,8 @@ struct position_reader { /* of one service */
     uint64_t roles, lags, term; /* digests and term of the last regular report; 0: none counts */
     int64_t reported_ms;
     bool repeats;     /* the next round is reported, too: the core compares consecutive reports */
-    bool hurries;     /* as in ReplicationDuty */
+    uint32_t active;  /* as in ReplicationDuty */
+    bool hurries;     /* likewise */
     bool is_alarmed;  /* That has begun since the present round did. */
     bool is_promoted; /* A promotion has succeeded since the present round began. */
     bool follows_promotion; /* The present round is the first one after it. */
@@ -444,19 +445,29 @@ void positions_take_duties(struct actor *actor, const Ephor__Lead *lead)
         bool is_told = duty != NULL && strcmp(duty->service, reader->service) == 0;
         reader->is_alarmed |= is_told && duty->hurries && !reader->hurries;
         reader->hurries = is_told && duty->hurries;
+        reader->active = is_told ? duty->active : 0;
         for (size_t i = 0; i < reader->count; i++)
             reader->sources[i].upkeep.is_allowed = is_told && (duty->maintained >> i & 1U) != 0;
     }
+}
+
+static bool knows_primary(const struct position_reader *reader)
+{
+    for (size_t i = 0; i < reader->count; i++)
+        if ((reader->active >> i & 1U) != 0)
+            return reader->sources[i].position.is_known &&
+                   reader->sources[i].position.role != POSITION_STANDBY;
+    return false;
 }
 
 static int64_t find_interval_ms(const struct position_reader *reader)
 {
     int64_t interval_ms = reader->settings->interval_ms;
     int64_t spare_ms = FOLLOWER_FACTOR * interval_ms;
-    if (!reader->actor->is_leading && reader->actor->rules >= RULES_PATIENCE &&
-        interval_ms < FOLLOWER_MAX_MS)
+    bool follows = !reader->actor->is_leading && reader->actor->rules >= RULES_PATIENCE;
+    if (follows && knows_primary(reader) && interval_ms < FOLLOWER_MAX_MS)
         return spare_ms < FOLLOWER_MAX_MS ? spare_ms : FOLLOWER_MAX_MS;
-    bool hurries = reader->hurries || reader->repeats;
+    bool hurries = follows ? !knows_primary(reader) : reader->hurries || reader->repeats;
     return hurries && interval_ms > POSITION_HURRY_MS ? POSITION_HURRY_MS : interval_ms;
 }
 

@@ -144,6 +144,7 @@ struct quorum {
     struct peer checkers[QUORUM_CHECKERS_MAX];
     struct peer actor, status;
     Ephor__Lead last_lead;  /* without the names of doubted nodes */
+    uint64_t last_actives;  /* a digest of the active members that it named */
     uint32_t leads_unheard; /* how often it was told that we lead, without an answer */
     uint64_t orders_digest; /* of what the actor was last told */
     uint64_t roles_digest;  /* likewise; 0: it was told nothing */

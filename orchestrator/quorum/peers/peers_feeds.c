@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 enum {
     JOURNAL_FEED = 2000,
@@ -135,7 +136,8 @@ static char **paused_nodes(const struct quorum *q, size_t *count)
 }
 
 /* The list has one allocation: its pointers, and behind them its messages. */
-static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, size_t *count)
+static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, bool acts,
+                                                        size_t *count)
 {
     const struct core *core = q->machine.core;
     *count = core == NULL || core->rules < RULES_PATIENCE ? 0 : core->shape.replications;
@@ -149,8 +151,10 @@ static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, 
         list[i] = (Ephor__ReplicationDuty *)(void *)(list + *count) + i;
         ephor__replication_duty__init(list[i]);
         list[i]->service = (char *)(uintptr_t)service_name(core_service(core, r->service));
-        list[i]->hurries = standbys_need_watching(core, r);
-        list[i]->maintained = standbys_find_maintained(core, r);
+        const struct service *s = core_service(core, r->service);
+        list[i]->active = s->active == NONE ? 0 : 1U << (uint32_t)(s->active - s->member_first);
+        list[i]->hurries = acts && standbys_need_watching(core, r);
+        list[i]->maintained = acts ? standbys_find_maintained(core, r) : 0;
     }
     return list;
 }
@@ -174,11 +178,14 @@ static void send_lead(struct quorum *q, bool is_forced)
     lead.leaving = leaving_nodes(q, true, &lead.n_leaving);
     lead.dismissed = leaving_nodes(q, false, &lead.n_dismissed);
     lead.paused = lead.leading ? paused_nodes(q, &lead.n_paused) : NULL;
-    if (lead.leading && !lead.keeping)
-        lead.replications = list_replication_duties(q, &lead.n_replications);
+    lead.replications =
+        list_replication_duties(q, lead.leading && !lead.keeping, &lead.n_replications);
     lead.rules = q->machine.core == NULL ? 0 : q->machine.core->rules;
     lead.longest_fresh_ms = q->machine.core == NULL ? 0 : core_longest_fresh_ms(q->machine.core);
-    if (is_forced || is_news(&lead, &q->last_lead))
+    uint64_t actives = 0;
+    for (size_t i = 0; i < lead.n_replications; i++)
+        actives = XXH3_64bits_withSeed(&lead.replications[i]->active, sizeof(uint32_t), actives);
+    if (is_forced || is_news(&lead, &q->last_lead) || actives != q->last_actives)
         link_send(q->actor.link, MESSAGE_OF(LEAD, lead, &lead), -1);
     free(lead.doubted);
     free(lead.leaving);
@@ -188,6 +195,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     lead.replications = NULL;
     lead.doubted = lead.leaving = lead.dismissed = lead.paused = NULL;
     q->last_lead = lead;
+    q->last_actives = actives;
     q->leads_unheard = lead.leading ? q->leads_unheard + 1 : 0;
 }
 
