@@ -161,12 +161,22 @@ def halt_ends_a_server_that_hangs(m):
         m.run(1, "halt")
         m.run(1, "demote")
         m.wait_for_position(1, "^standby")
+    m.run(1, "promote")
     m.wait_for_rows(1, 1)
+
+
+def a_standby_keeps_its_name_when_its_source_is_promoted(m):
+    m.run(1, "demote")
+    m.server.start(1)
+    m.wait_for_position(1, "follower=n2@")
+    m.run(1, "promote")
+    m.wait_for_position(2, "/2@")
+    m.wait_for_position(2, "name=n2 ")
 
 
 POSTGRES_CASES = (a_primary_boots_as_a_standby_until_it_is_unenrolled, a_crash_during_the_promotion_boots_no_primary,
                   detached_standbys_confirm_nothing_and_keep_their_wal, halt_ends_a_server_that_hangs,
-                  demote_does_not_wait_for_a_server_that_hangs,
+                  demote_does_not_wait_for_a_server_that_hangs, a_standby_keeps_its_name_when_its_source_is_promoted,
                   a_pause_or_delay_ends_only_if_commits_need_the_standby,
                   a_late_rejoin_does_not_trust_a_former_primary_that_still_runs)
 

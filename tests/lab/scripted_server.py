@@ -60,7 +60,7 @@ class ScriptedServer(Server):
     def script(self, n, *words, settings=""):
         status, output = self.try_script(n, *words, settings=settings)
         claim(status == 0, f"n{n}: {words[0]}: exit {status}: {output}")
-        return output
+        return output.partition("\n")[2] if output.startswith("state=") else output  # That is on standard error.
 
     def refuses(self, n, reason, *words, settings=""):
         status, output = self.try_script(n, *words, settings=settings)

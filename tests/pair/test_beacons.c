@@ -108,6 +108,18 @@ TEST(only_a_controller_without_a_gap_is_up_to_date, .rows = COUNT_OF(absences))
     ck_assert_int_eq(quorum.pair.unrivalled_term != 0, row->result == BEACON_TAKE_OVER);
 }
 
+TEST(a_gap_that_is_shorter_than_the_proof_leaves_the_log_usable, .rows = 3)
+{
+    static const int64_t proofs_ms[] = {0, 400, 1000};
+    world.status.proven_ms = START_MS;
+    pair_gateway_work(&quorum);
+    run_beats("gnnnnnggggggg");
+    struct beacon_view *view = &quorum.pair.beacons.view;
+    view->proof_ms = proofs_ms[_i];
+    ck_assert_int_eq(beacon_judge_takeover(view, world.now_ms, X_MS),
+                     _i == 2 ? BEACON_TAKE_OVER_LATE : BEACON_STAND_IN);
+}
+
 TEST(a_controller_that_receives_nothing_does_not_hold_the_other_one_back)
 {
     run_beats("gnnnn");
