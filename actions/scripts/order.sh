@@ -69,7 +69,7 @@ run_order() { # WORD...
 # A daemon inherits EPHOR_SERVICE. One that systemd or Docker has started is in a control group that has the name of the
 # service, or one that occurs in the command or in a script that it runs.
 list_names() { # WORD...
-    for word in $(set -f; printf '%s\n' $*); do
+    for word in $(printf '%s\n' "$@"); do
         printf '%s\n' "$word"
         [ ! -f "$word" ] || [ "$(head -c 2 "$word")" != '#!' ] || head -c 65536 "$word" | grep -E 'systemctl|service|docker|podman'
     done | tr -cs '0-9A-Za-z@._-' '\n' | sed 's|\.service$||' | sort -u

@@ -58,7 +58,7 @@ static bool is_starting(const struct core *core, const struct service *s, bool w
 
 bool incident_lines_is_first_start(const struct core *core, const struct service *s)
 {
-    return core->rules >= RULES_EVIDENCE && !s->is_spread && s->from == NONE &&
+    return core->rules >= RULES_EVIDENCE && !s->is_spread && ledger_goal(s).origin == NONE &&
            is_starting(core, s, false);
 }
 

@@ -108,7 +108,8 @@ class WithPatroni(Machines):
     def has_copied_slot(self):
         def has(n):
             with contextlib.suppress(OSError):
-                return self.server.connect(f"n{n}").query(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{SLOT}'")
+                session = self.server.connect(f"n{n}")
+                return session.query(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{SLOT}'")
             return None
         return all(map(has, NODES))
 

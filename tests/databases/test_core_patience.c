@@ -2,8 +2,9 @@
 #include "tests/harness/harness.h"
 #include "tests/unit/replication_fixture.h"
 
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/replication/duties.h"
 #include "orchestrator/core/replication/patience.h"
-#include "orchestrator/core/replication/standbys.h"
 
 SUITE(.teardown = teardown);
 
@@ -69,6 +70,25 @@ TEST(a_stopped_primary_goes_on_rather_than_lose_an_acknowledged_write, .rows = 2
     servers[0] = SERVER_STOPPED;
     confirm("standby 103", STANDBY, STANDBY);
     ck_assert_str_eq(promoted(), _i ? "n2" : "n1");
+}
+
+TEST(a_stopped_primary_goes_on_after_the_promotion_of_another_has_failed, .rows = 2)
+{
+    begin_patient((uint32_t)_i);
+    replication_at(b.core, 0)->unpromotable = 1U << 2U;
+    bench_ask(&b, VERB_FAILOVER, "web", "n2");
+    bench_done(&b, ORDER_DEMOTE, "n1");
+    bench_say(&b, 1, 0, STATE_CRITICAL);
+    servers[0] = SERVER_STOPPED;
+    confirm(STANDBY, STANDBY, STANDBY);
+    bench_end(&b, ORDER_PROMOTE, "n2", RESULT_FAILED);
+    for (int i = 0; i < 4 && promoted()[0] == '\0'; i++) {
+        if (bench_order(&b, ORDER_DEMOTE, "n2") != 0)
+            bench_done(&b, ORDER_DEMOTE, "n2");
+        else if (ledger_is_moving(web()))
+            confirm(STANDBY, STANDBY, STANDBY);
+    }
+    ck_assert_str_eq(promoted(), "n1");
 }
 
 TEST(a_primary_that_can_be_reached_is_asked_for_its_final_position)
@@ -153,9 +173,9 @@ TEST(a_member_with_promote_false_is_passed_over)
 TEST(maintain_spares_what_is_paused)
 {
     begin_patient(0);
-    ck_assert_uint_eq(standbys_find_maintained(b.core, replication_at(b.core, 0)), 7);
+    ck_assert_uint_eq(replication_duties(b.core, replication_at(b.core, 0), true).maintained, 7);
     bench_ask(&b, VERB_PAUSE_OBJECT, "n2", "");
-    ck_assert_uint_eq(standbys_find_maintained(b.core, replication_at(b.core, 0)), 5);
+    ck_assert_uint_eq(replication_duties(b.core, replication_at(b.core, 0), true).maintained, 5);
     bench_ask(&b, VERB_PAUSE, "", "");
-    ck_assert_uint_eq(standbys_find_maintained(b.core, replication_at(b.core, 0)), 0);
+    ck_assert_uint_eq(replication_duties(b.core, replication_at(b.core, 0), true).maintained, 0);
 }

@@ -237,7 +237,8 @@ def add_unfenced_rounds(kind, synchronous, count):
         UnfencedRounds(kind(lab, synchronous)).run(count)
     function.__name__ = f"real_database_{kind.name}_unfenced_rounds_with_{'detach' if synchronous else 'lease'}"
     service, replication = fencing_settings(kind.port, synchronous)
-    replication += f' patience = "{PATIENCE_S}s"; interval = "2s"; catch_up = "3s"; max_lag = {kind.max_lag}; {kind.replication}'
+    replication += f' patience = "{PATIENCE_S}s"; interval = "2s"; catch_up = "3s";'
+    replication += f" max_lag = {kind.max_lag}; {kind.replication}"
     changes = (*edits(kind.port, replication), ('interval = "300ms"', 'interval = "1s"'),
                ("checkers = 1;", 'checkers = 1; canaries = [ "10.77.0.50" ];'))
     scenario(settings=f"{HASTY} flaps_max = 0; {service}", edits=changes, settle=False, nodes=3, controllers=3,

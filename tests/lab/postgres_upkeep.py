@@ -103,6 +103,14 @@ def rejoin_keeps_the_rest_of_the_source(m):
               "options='-c statement_timeout=7' keepalives_idle=9" in source, source)
 
 
+@case
+def a_standby_that_could_not_follow_a_higher_limit_says_so(m):
+    m.ask(1, "ALTER SYSTEM SET max_locks_per_transaction = 128")
+    m.lab.lab("on", 1, "sh", "-c", "/run/node/server stop; /run/node/server start")
+    m.wait_for_position(2, "state=warning its replay is paused")
+    m.fails(2, ("verify",), "set max_locks_per_transaction = 128")
+
+
 def begin_archive(m):
     for n in NODES:
         m.lab.lab("on", n, "install", "-d", "-o", "postgres", "/run/node/data/archive")
@@ -118,6 +126,7 @@ def the_backlog_of_a_former_primary_reaches_the_archive(m):
              for _ in range(3)}
     m.move(1, 2)
     m.wait_for_position(1, "state=broken .*unarchived")
+    m.fails(1, ("verify",), "the archive has a hole")
     os.remove(m.lab.path("n1", "data", "blocked"))
     m.rejoin(2, 1)
     claim(names <= set(os.listdir(m.lab.path("n1", "data", "archive"))), "the archive has a hole")

@@ -100,7 +100,7 @@ static void elect(uint32_t seat, int64_t led_until_ms)
     Ephor__Fact fact = EPHOR__FACT__INIT;
     Ephor__Leader leader = EPHOR__LEADER__INIT;
     leader.controller = 1;
-    leader.name = (char *)(uintptr_t) "c1";
+    leader.name = (char *)(uintptr_t)"c1";
     fact.body_case = EPHOR__FACT__BODY_LEADER;
     fact.leader = &leader;
     play.elections++;
@@ -135,7 +135,7 @@ static void plan(const char *object, int64_t in_ms, int64_t for_ms)
     Ephor__SilenceRequest m = EPHOR__SILENCE_REQUEST__INIT;
     m.kind = EPHOR__SILENCE_KIND__DOWNTIME;
     m.object = (char *)(uintptr_t)object;
-    m.author = m.reason = (char *)(uintptr_t) "root";
+    m.author = m.reason = (char *)(uintptr_t)"root";
     m.from_wall_ms = now_ms() + in_ms;
     m.for_ms = for_ms;
     fact.body_case = EPHOR__FACT__BODY_SILENCE_REQUEST;
@@ -532,8 +532,8 @@ static void open_alone(void)
 {
     static Ephor__Policy policy;
     static Ephor__Receiver *receivers[] = {&chat};
-    static char *argv[] = {(char *)(uintptr_t) "/bin/true"};
-    chat.name = (char *)(uintptr_t) "chat";
+    static char *argv[] = {(char *)(uintptr_t)"/bin/true"};
+    chat.name = (char *)(uintptr_t)"chat";
     chat.kind = EPHOR__RECEIVER_KIND__COMMAND;
     chat.command = argv;
     chat.n_command = 1;

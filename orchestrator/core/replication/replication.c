@@ -3,7 +3,6 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/replication/standby_review.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
@@ -24,19 +23,6 @@ struct replication *replication_of(const struct core *core, int32_t service)
             high = middle;
     }
     return NULL;
-}
-
-struct replica *replication_replica(const struct core *core, const struct replication *r,
-                                    int32_t member)
-{
-    struct replica *first = (void *)((char *)(uintptr_t)core + core->replica_offset);
-    return first + r->replica_first + (member - core_service(core, r->service)->member_first);
-}
-
-int32_t replication_primary(const struct core *core, const struct replication *r)
-{
-    int32_t active = core_service(core, r->service)->active;
-    return active != NONE ? active : r->primary - 1;
 }
 
 /* ---------------------------------------------------------------- reports */
@@ -512,8 +498,9 @@ struct age replication_served_age(const struct core *core, const struct replicat
 bool replication_is_too_long(const struct core *core, const struct replication *r,
                              struct age unread)
 {
-    return age_may_exceed(unread, (int64_t)r->interval_ms + r->position_timeout_ms +
-                                      POSITION_SLACK_MS + patience_of(core, r->service));
+    int64_t patience_ms = core->rules >= RULES_PATIENCE ? r->patience_ms : 0;
+    return age_may_exceed(unread, patience_ms + r->interval_ms + r->position_timeout_ms +
+                                      POSITION_SLACK_MS);
 }
 
 int32_t replication_count_copies(const struct replication *r)
@@ -536,7 +523,8 @@ int32_t replication_count_witnesses(const struct core *core, const struct replic
 bool replication_rests(const struct core *core, int32_t member)
 {
     const struct replication *r = replication_of(core, core_member(core, member)->service);
-    return r != NULL && member == replication_primary(core, r) &&
+    /* Until the chosen member is seen as the primary, its predecessor may be the only way back. */
+    return r != NULL && (member == replication_primary(core, r) || !r->has_led) &&
            replication_replica(core, r, member)->server == SERVER_STOPPED;
 }
 

@@ -85,12 +85,20 @@ static inline struct replication *replication_at(const struct core *core, uint32
 /* NULL: the service is not replicated. */
 struct replication *replication_of(const struct core *core, int32_t service);
 
-struct replica *replication_replica(const struct core *core, const struct replication *r,
-                                    int32_t member);
+static inline struct replica *replication_replica(const struct core *core,
+                                                  const struct replication *r, int32_t member)
+{
+    struct replica *first = (void *)((char *)(uintptr_t)core + core->replica_offset);
+    return first + r->replica_first + (member - core_service(core, r->service)->member_first);
+}
 
 /* The member whose writes count: the active one, or the last that was. NONE: there never was one.
  */
-int32_t replication_primary(const struct core *core, const struct replication *r);
+static inline int32_t replication_primary(const struct core *core, const struct replication *r)
+{
+    int32_t active = core_service(core, r->service)->active;
+    return active != NONE ? active : r->primary - 1;
+}
 
 /* How old is the primary's last known position at this core time? */
 struct age replication_reading_age(const struct core *core, const struct replication *r,
@@ -106,7 +114,7 @@ int32_t replication_count_copies(const struct replication *r);
 /* Among so many standbys that are not excluded, one has each acknowledged write. */
 int32_t replication_count_witnesses(const struct core *core, const struct replication *r);
 
-/* Is it the last primary, and down only because its demotion has stopped it? */
+/* Is it a former primary that may go on, and down only because its demotion has stopped it? */
 bool replication_rests(const struct core *core, int32_t member);
 
 /* Does its configuration forbid a promotion? */

@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/rules/decide.h"
 
 uint32_t standbys_needed(const struct core *core, int32_t member)
 {
@@ -101,36 +100,4 @@ bool standbys_include_primary(const struct core *core, int32_t service)
         if (i != s->active && replication_replica(core, r, i)->position.role == POSITION_PRIMARY)
             return true;
     return false;
-}
-
-bool standbys_need_watching(const struct core *core, const struct replication *r)
-{
-    const struct service *s = core_service(core, r->service);
-    bool has_trouble = ledger_is_moving(s) || r->no_writes_ms != 0;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        const struct replica *replica = replication_replica(core, r, i);
-        has_trouble |= core_member(core, i)->verdict == STATE_CRITICAL ||
-                       ledger_is_busy(core_member(core, i)) || !replica->position.is_known ||
-                       replica->troubled_ms != 0 ||
-                       core->at_ms < replica->rejoined_ms + REJOIN_AGAIN_MS;
-    }
-    return has_trouble;
-}
-
-uint32_t standbys_find_maintained(const struct core *core, const struct replication *r)
-{
-    const struct service *s = core_service(core, r->service);
-    struct decision d = {.wake_ms = NEVER_MS};
-    uint32_t bits = 0;
-    if (ledger_is_moving(s) || s->active == NONE || s->is_observed || r->lost.is_known ||
-        core_service_more(core, s)->is_contested || !decide_is_allowed(core, r->service, NULL, &d))
-        return 0;
-    for (int32_t i = 0; i < s->member_count; i++) {
-        const struct member *m = core_member(core, s->member_first + i);
-        if (node_takes_commands(core_node(core, m->node)) && !ledger_is_busy(m) &&
-            m->verdict != STATE_CRITICAL && !standbys_must_rejoin(core, s->member_first + i) &&
-            !decide_is_held(core, m->node, r->service, NULL, &d))
-            bits |= 1U << i;
-    }
-    return bits;
 }

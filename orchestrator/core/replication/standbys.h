@@ -23,10 +23,4 @@ bool standbys_must_rejoin(const struct core *core, int32_t member);
 /* Does a member other than the active one report that it is a primary? */
 bool standbys_include_primary(const struct core *core, int32_t service);
 
-/* Could a decision follow from the next positions, so that they have to come soon? */
-bool standbys_need_watching(const struct core *core, const struct replication *r);
-
-/* Returns the bits of the members on which replication.maintain may run now. */
-uint32_t standbys_find_maintained(const struct core *core, const struct replication *r);
-
 #endif

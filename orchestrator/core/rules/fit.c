@@ -78,6 +78,16 @@ static int64_t avoided_until_ms(const struct core *core, int32_t member)
     return until_ms > core->at_ms ? until_ms : 0;
 }
 
+static bool refuse_busy(const struct member *m, const struct node *node, char *reason)
+{
+    return refuse(reason,
+                  ledger_running(m) == COMMAND_REJOIN   ? N_("it is rejoining on %s")
+                  : ledger_running(m) == COMMAND_HALT   ? N_("it is being stopped on %s")
+                  : ledger_running(m) == COMMAND_DETACH ? N_("it is being detached on %s")
+                                                        : N_("it is being restarted on %s"),
+                  node->name);
+}
+
 /* Could something begin there, whatever its checks say? */
 static bool can_begin(const struct core *core, int32_t member, bool is_return, char *reason)
 {
@@ -117,13 +127,7 @@ static bool can_begin(const struct core *core, int32_t member, bool is_return, c
         return refuse(reason, "%s could not take over and is tried again within %s%s%s", node->name,
                       rule_time_left(core, NULL, avoided_ms, wait), unready[0] == '\0' ? "" : ": ",
                       unready);
-    return !ledger_is_busy(m) ||
-           refuse(reason,
-                  ledger_running(m) == COMMAND_REJOIN   ? N_("it is rejoining on %s")
-                  : ledger_running(m) == COMMAND_HALT   ? N_("it is being stopped on %s")
-                  : ledger_running(m) == COMMAND_DETACH ? N_("it is being detached on %s")
-                                                        : N_("it is being restarted on %s"),
-                  node->name);
+    return !ledger_is_busy(m) || refuse_busy(m, node, reason);
 }
 
 bool fit_is_unmeasured(const struct core *core, int32_t member)

@@ -4,7 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/core/replication/standbys.h"
+#include "orchestrator/core/replication/duties.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -141,20 +141,18 @@ static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, 
 {
     const struct core *core = q->machine.core;
     *count = core == NULL || core->rules < RULES_PATIENCE ? 0 : core->shape.replications;
-    if (*count == 0)
-        return NULL;
-    Ephor__ReplicationDuty **list =
-        calloc(*count, sizeof(Ephor__ReplicationDuty *) + sizeof(Ephor__ReplicationDuty));
-    PRE(list != NULL);
+    size_t size = sizeof(Ephor__ReplicationDuty *) + sizeof(Ephor__ReplicationDuty);
+    Ephor__ReplicationDuty **list = *count == 0 ? NULL : calloc(*count, size);
+    PRE(list != NULL || *count == 0);
     for (uint32_t i = 0; i < *count; i++) {
         const struct replication *r = replication_at(core, i);
+        struct replication_duties duties = replication_duties(core, r, acts);
         list[i] = (Ephor__ReplicationDuty *)(void *)(list + *count) + i;
         ephor__replication_duty__init(list[i]);
         list[i]->service = (char *)(uintptr_t)service_name(core_service(core, r->service));
-        const struct service *s = core_service(core, r->service);
-        list[i]->active = s->active == NONE ? 0 : 1U << (uint32_t)(s->active - s->member_first);
-        list[i]->hurries = acts && standbys_need_watching(core, r);
-        list[i]->maintained = acts ? standbys_find_maintained(core, r) : 0;
+        list[i]->active = duties.active;
+        list[i]->hurries = duties.hurries;
+        list[i]->maintained = duties.maintained;
     }
     return list;
 }
