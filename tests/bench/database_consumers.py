@@ -1,9 +1,12 @@
 """What else depends on a PostgreSQL service: its WAL archive, a logical subscriber, and a standby that is no member.
 The servers run on the lab's client, and find the primary by a list of hosts."""
+import atexit
 import contextlib
+import functools
 import os
 import shutil
 import subprocess
+import tempfile
 from typing import Any
 
 from lab import Late, wait_for
@@ -17,13 +20,20 @@ SOURCE = f"host={','.join(f'10.77.0.1{n}' for n in NODES)} user=postgres target_
 PORTS = {"subscriber": 5501, "outsider": 5502, "backup": 5503}
 
 
+@functools.cache
+def make_archive(build: str) -> str:
+    """The nodes do not see the lab's folder."""
+    folder = tempfile.mkdtemp(prefix="archive-", dir=os.path.abspath(build))
+    shutil.chown(folder, "postgres")
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    return folder
+
+
 def share_archive(lab: Any, nodes: tuple[int, ...] = NODES) -> None:
     """A node that boots needs this again."""
-    folder = lab.path("archive")
-    os.makedirs(folder, exist_ok=True)
-    shutil.chown(folder, "postgres")
+    folder = make_archive(lab.build)
     for n in nodes:
-        lab.lab("on", n, "sh", "-c", f"mkdir -p {ARCHIVE}; mountpoint -q {ARCHIVE} || mount --bind {folder} {ARCHIVE}")
+        lab.lab("on", n, "sh", "-c", f"mkdir {ARCHIVE} && mount --bind {folder} {ARCHIVE}")
 
 
 class Consumers:
@@ -32,7 +42,7 @@ class Consumers:
         os.makedirs(self.folder)
         shutil.chown(self.folder, "postgres")
         os.makedirs(ARCHIVE, exist_ok=True)
-        subprocess.run(["mount", "--bind", lab.path("archive"), ARCHIVE], check=True)
+        subprocess.run(["mount", "--bind", make_archive(lab.build), ARCHIVE], check=True)
         self.sql(SOURCE, "CREATE PUBLICATION everything FOR TABLE t")
         if not self.sql(SOURCE, f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{SLOT}'"):
             self.sql(SOURCE, f"SELECT pg_create_logical_replication_slot('{SLOT}', 'pgoutput')")

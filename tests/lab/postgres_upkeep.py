@@ -134,6 +134,19 @@ def the_backlog_of_a_former_primary_reaches_the_archive(m):
 
 
 @case
+def maintain_reports_and_repairs_a_hole_in_the_archive(m):
+    begin_archive(m)
+    maintain(m, *NODES)
+    write(m.lab, 1, "data/blocked", "")
+    m.ask(1, "SELECT pg_logical_emit_message(true, 'a', 'b')", "SELECT pg_switch_wal()")
+    m.move(1, 2)
+    m.wait_for_position(1, "state=warning the archive has a hole")
+    os.remove(m.lab.path("n1", "data", "blocked"))
+    maintain(m, 1)
+    claim("state=" not in m.run(1, "position"), "the hole is left")
+
+
+@case
 def a_former_primary_rejoins_although_its_archive_has_the_new_timeline(m):
     begin_archive(m)
     diverge(m)
