@@ -516,8 +516,11 @@ struct former_readers positions_stop(struct actor *actor)
 
 static void free_readers(struct former_readers former)
 {
-    for (size_t n = 0; n < former.count; n++)
+    for (size_t n = 0; n < former.count; n++) {
+        for (size_t i = 0; i < former.readers[n].count; i++)
+            upkeep_close(&former.readers[n].sources[i].upkeep);
         free(former.readers[n].sources);
+    }
     free(former.readers);
 }
 

@@ -30,30 +30,43 @@ static void on_done(void *data, const Ephor__RemoteCheckDone *done)
     upkeep->is_open = false;
 }
 
+static void compose(Ephor__Check *check, const Ephor__Action *command, char *const nodes[],
+                    size_t count, size_t own)
+{
+    ephor__check__init(check);
+    check->kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
+    check->timeout_ms = command->timeout_ms;
+    check->argv = calloc(command->n_argv + count, sizeof(check->argv[0]));
+    PRE(check->argv != NULL);
+    for (size_t i = 0; i < command->n_argv; i++)
+        check->argv[check->n_argv++] = command->argv[i];
+    check->argv[check->n_argv++] = nodes[own];
+    for (size_t i = 0; i < count; i++)
+        if (i != own)
+            check->argv[check->n_argv++] = nodes[i];
+}
+
 void upkeep_run(struct upkeep *upkeep, struct actor *actor, const Ephor__Action *command,
                 char *const nodes[], size_t count, size_t own)
 {
+    Ephor__Check *check = &upkeep->check;
     if (!upkeep->is_allowed || upkeep->is_open || now_mono_ms() < upkeep->due_ms)
         return;
     struct actor_node *node = actor_find_node(actor, nodes[own]);
     if (node == NULL)
         return;
-    Ephor__Check check = EPHOR__CHECK__INIT;
-    check.kind = EPHOR__CHECK_KIND__NODE_PLUGIN;
-    check.timeout_ms = command->timeout_ms;
-    check.argv = calloc(command->n_argv + count, sizeof(check.argv[0]));
-    PRE(check.argv != NULL);
-    for (size_t i = 0; i < command->n_argv; i++)
-        check.argv[check.n_argv++] = command->argv[i];
-    check.argv[check.n_argv++] = nodes[own];
-    for (size_t i = 0; i < count; i++)
-        if (i != own)
-            check.argv[check.n_argv++] = nodes[i];
+    if (check->argv == NULL)
+        compose(check, command, nodes, count, own);
     uint64_t question = 0;
-    for (size_t i = 0; i < check.n_argv; i++)
-        question = XXH3_64bits_withSeed(check.argv[i], strlen(check.argv[i]), question);
+    for (size_t i = 0; i < check->n_argv; i++)
+        question = XXH3_64bits_withSeed(check->argv[i], strlen(check->argv[i]), question);
     upkeep->is_open = true;
     upkeep->due_ms = now_mono_ms() + UPKEEP_MS;
-    remote_checks_ask(node, &check, question, on_done, upkeep);
-    free(check.argv);
+    remote_checks_ask(node, check, question, on_done, upkeep);
+}
+
+void upkeep_close(struct upkeep *upkeep)
+{
+    free(upkeep->check.argv);
+    upkeep->check.argv = NULL;
 }

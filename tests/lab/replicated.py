@@ -2,6 +2,7 @@
 
 EPHOR_FAILOVERS is the number of random failovers of each PostgreSQL scenario. EPHOR_MYSQL, EPHOR_POSTGRES18 and
 EPHOR_VALKEY name the directories with the programs of servers that Debian 12 does not have."""
+import contextlib
 import os
 import pwd
 import random
@@ -266,6 +267,23 @@ def a_controller_reads_positions_as_soon_as_it_has_logged_in(lab):
     before = count_readings()
     lab.lab("heal", 3)
     wait_for("both followers read again", lambda: count_readings() >= before + 2, PATIENCE)
+
+
+@replicated(80, 'maintain = [ "/bin/sh", "-c", "echo $0 $1 $2 >>/run/node/maintained" ];', seconds=10, tier="sanitized")
+def maintain_waits_for_the_login_of_a_restarted_controller(lab):
+    def list_runs():
+        with contextlib.suppress(FileNotFoundError), open(lab.path("n2", "maintained"), encoding="ascii") as file:
+            return file.read().splitlines()
+        return []
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+    set_positions(lab, "primary 100", "standby 100", "standby 100")
+    for runs in (1, 2, 3):
+        lab.start()
+        wait_for("maintain has run", lambda: len(list_runs()) >= runs, PATIENCE)
+        lab.stop()
+    claim(set(list_runs()) == {"n2 n1 n3"}, f"wrong arguments: {list_runs()}")
 
 
 # ---------------------------------------------------------------- PostgreSQL
