@@ -95,5 +95,6 @@ class Consumers:
         self.sql(SOURCE, "SELECT pg_create_restore_point('now')")
         last = self.sql(SOURCE, "SELECT pg_walfile_name(pg_switch_wal())")[0]
         wait_for("the last file is archived", lambda: os.path.exists(f"{ARCHIVE}/{last}"), PATIENCE)
-        self.start("backup", "recovery.signal", "primary_conninfo = ''\nrecovery_target_name = 'now'")
+        self.start("backup", "recovery.signal", f"""primary_conninfo = ''\nrecovery_target_name = 'now'
+            restore_command = '{PARAMETERS["restore_command"]}'""")
         return self.count_missing("backup", rows)
