@@ -428,7 +428,8 @@ static bool has_rested(const struct core *core, const struct service *s)
 {
     const struct replication *r = replication_of(core, (int32_t)(s - core_service(core, 0)));
     return core->rules >= RULES_PLANNER && r->is_planned && s->from != NONE &&
-           (ledger_was_moved_by(s, RULE_STOPPED) || ledger_was_moved_by(s, RULE_ORDERED)) &&
+           (ledger_was_moved_by(s, RULE_STOPPED) || ledger_was_moved_by(s, RULE_ORDERED) ||
+            replication_rests(core, s->from)) &&
            node_is_reached(core_node_of(core, s->from)) && promotion_has_final(core, r) &&
            (core_member(core, s->from)->verdict != STATE_CRITICAL ||
             replication_rests(core, s->from));
