@@ -283,8 +283,9 @@ def describe(measure: Measure, outcome: Outcome) -> tuple[str, ...]:
         return (measure.what, value, measure.competitor, "-",
                 f"not installed: apt install {package}" if package else "not measured")
     competitor = f"{measure.competitor}: {describe_number(statistics.median(theirs))}"
-    if not all(theirs):
-        return measure.what, value, competitor, "-", describe_goal(measure, max(ours)) if measure.goal == 0 else "-"
+    if not all(theirs):  # Any multiple of nothing is nothing.
+        goal = None if measure.goal is None else 0
+        return measure.what, value, competitor, "-", describe_goal(measure._replace(goal=goal), max(ours))
     ratio = statistics.median(a / b for a, b in zip(ours, theirs))  # of those measured next to each other
     return measure.what, value, competitor, f"{ratio:.2g}", describe_goal(measure, ratio)
 
