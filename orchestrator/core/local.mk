@@ -94,6 +94,7 @@ CORE_SOURCES = \
 	orchestrator/core/replication/promotion.c orchestrator/core/replication/promotion.h \
 	orchestrator/core/replication/patience.c orchestrator/core/replication/patience.h \
 	orchestrator/core/replication/server_state.h \
+	orchestrator/core/addresses/plain_lease.c orchestrator/core/addresses/plain_lease.h \
 	orchestrator/core/replication/duties.c orchestrator/core/replication/duties.h \
 	orchestrator/core/replication/standby_review.c orchestrator/core/replication/standby_review.h \
 	orchestrator/core/replication/rejoin.c orchestrator/core/replication/rejoin.h \

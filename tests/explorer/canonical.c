@@ -173,6 +173,8 @@ static int64_t since_form(const struct core *core, const struct member *m, const
 static void instance_form(struct member_instance *instance, int64_t now_ms)
 {
     bool was_first = instance->failed_ms != 0 && instance->failed_ms <= instance->doubted_ms;
+    if (instance->restarted_ms != 0)
+        instance->restarted_ms = past(instance->restarted_ms, now_ms, REMEMBERED_MS, 1);
     instance->failed_ms = past(instance->failed_ms, now_ms, REMEMBERED_MS, was_first ? 1 : 0);
     instance->doubted_ms =
         past(instance->doubted_ms, now_ms, RETURN_MS, was_first ? WORLD_START_MS - RETURN_MS : 0);

@@ -126,6 +126,11 @@ void replicas_form(struct core *core, int64_t now_ms)
     for (int32_t i = 0; i < core_member_count(core); i++) {
         struct replica *replica = replication_replica(core, r, i);
         memset(replica->problem, 0, sizeof(replica->problem));
+        if (replica->troubled_ms != 0)
+            replica->troubled_ms = replica->troubled_ms + r->patience_ms + REJOIN_AGAIN_MS <= now_ms
+                                       ? 1
+                                       : replica->troubled_ms + shift_ms;
+        replica->rejoin_end_ms = 0;
         if (replica->rejoin_ms != 0)
             replica->rejoin_ms = replica->rejoin_ms <= now_ms ? 1 : replica->rejoin_ms + shift_ms;
     }

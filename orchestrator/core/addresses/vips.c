@@ -7,6 +7,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/core/addresses/partners.h"
+#include "orchestrator/core/addresses/plain_lease.h"
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
@@ -29,13 +30,6 @@ bool vip_would_guard(const struct core *core, const struct vip *vip, int32_t nod
     return vip->guarded_lease_ms > 0 && n->guard == GUARD_NFT && !n->is_unguarded && !vip->is_kept;
 }
 
-static uint32_t plain_lease_ms(const struct core *core, const struct vip *vip, bool guards)
-{
-    if (!guards)
-        return vip->lease_ms;
-    return partners_bridge_election(core, vip) ? vip->partnered_lease_ms : vip->guarded_lease_ms;
-}
-
 /* Rules 15 and 44 have the same purpose, so they do not add up. */
 static uint8_t count_stretches(const struct core *core, const struct vip *vip)
 {
@@ -51,11 +45,6 @@ static uint32_t patient_lease_ms(const struct core *core, const struct vip *vip,
 {
     uint32_t patience_ms = patience_of(core, vip->service);
     return guards ? patience_ms : (patience_ms + 999) / 1000 * 1000;
-}
-
-bool vip_is_patient(const struct core *core, const struct vip *vip)
-{
-    return patience_of(core, vip->service) > plain_lease_ms(core, vip, vip->is_guarded);
 }
 
 static uint32_t usual_lease_ms(const struct core *core, const struct vip *vip, bool guards)

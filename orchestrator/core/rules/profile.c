@@ -1,7 +1,7 @@
 #include "orchestrator/core/rules/profile.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/addresses/plain_lease.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/verdicts/controllers.h"
 

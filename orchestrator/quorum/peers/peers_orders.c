@@ -1,5 +1,6 @@
 /* All orders now owed, as messages for the actor: what the core says, with the commands, devices
  * and providers of the policy. */
+#include "orchestrator/core/addresses/plain_lease.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/replication.h"
