@@ -263,9 +263,16 @@ static void answered_form(struct core *core, int64_t now_ms, struct names *names
 
 /* What comes back within this time of the phase FENCING is told apart; it is longer than any wait
  * of these plans that hangs on it. */
-static void node_form(struct node *node, int64_t now_ms, struct names *names)
+static void node_form(const struct core *core, struct node *node, int64_t now_ms,
+                      struct names *names)
 {
-    node->since_ms = node->maintenance_since_ms = 0;
+    bool has_refusal = false; /* Rule 57 asks whether it came after the drain had begun. */
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        has_refusal |= core_member_more(core, core_member(core, i))->avoid_until_ms != 0;
+    node->maintenance_since_ms = has_refusal && node->in_maintenance
+                                     ? past(node->maintenance_since_ms, now_ms, AVOID_MS, 0)
+                                     : 0;
+    node->since_ms = 0;
     memset(&node->onset, 0, sizeof(node->onset));
     node->told = STATE_OK;
     memset(node->maintenance_author, 0, sizeof(node->maintenance_author));
@@ -354,7 +361,7 @@ void canonical_form(struct system sys, const struct plan *plan)
         check_form(core, core_check(core, i));
     answered_form(core, now_ms, &names);
     for (int32_t i = 0; i < core_node_count(core); i++)
-        node_form(core_node(core, i), now_ms, &names);
+        node_form(core, core_node(core, i), now_ms, &names);
     budget_form(&core->fences, now_ms, core->fences_window_ms);
     left_form(core, now_ms);
     replicas_form(core, now_ms);
