@@ -188,6 +188,8 @@ static bool settle_service(struct core *core, int32_t service, struct effects *e
     wake_by(s, replication_watch(core, service));
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         int64_t expiry_ms = vip_expiry_ms(core, core_vip(core, i));
+        int64_t missing_ms = vip_missing_ms(core, core_vip(core, i));
+        expiry_ms = missing_ms > core->at_ms ? missing_ms : expiry_ms;
         if (expiry_ms > core->at_ms && expiry_ms < s->wake_ms)
             s->wake_ms = expiry_ms;
     }

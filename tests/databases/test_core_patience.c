@@ -2,6 +2,7 @@
 #include "tests/harness/harness.h"
 #include "tests/unit/replication_fixture.h"
 
+#include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/replication/duties.h"
 #include "orchestrator/core/replication/patience.h"
@@ -41,6 +42,20 @@ TEST(test_rule_58_a_primary_may_fail_for_the_patience, .rows = 2)
         bench_say(&b, 1, 0, STATE_OK);
     bench_wait(&b, 500);
     ck_assert_int_eq(is_demoted(), !_i);
+}
+
+TEST(an_outage_is_reported_before_the_patience_is_over)
+{
+    addresses = 1;
+    begin_patient(0);
+    struct vip *vip = core_vip(b.core, 0);
+    vip->granted_lease_ms = vip->wait_ms = DEFAULT_PATIENCE_MS;
+    bench_reach(&b, "n1", false);
+    bench_wait(&b, 7000);
+    ck_assert(!vip_is_missing(b.core, vip));
+    bench_wait(&b, 500);
+    ck_assert_int_le(vip_missing_ms(b.core, vip), b.core->at_ms);
+    ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
 }
 
 TEST(a_crash_needs_no_patience)

@@ -324,12 +324,22 @@ int64_t vip_expiry_ms(const struct core *core, const struct vip *vip)
            (patience_ms > vip->granted_lease_ms ? patience_ms : vip->granted_lease_ms);
 }
 
+int64_t vip_missing_ms(const struct core *core, const struct vip *vip)
+{
+    int64_t expiry_ms = vip_expiry_ms(core, vip);
+    if (expiry_ms == NEVER_MS || !vip_is_patient(core, vip))
+        return expiry_ms;
+    int64_t silent_ms =
+        core_node(core, vip->holder)->reach_since_ms + patience_of(core, vip->service) * 3 / 4;
+    return silent_ms < expiry_ms ? silent_ms : expiry_ms;
+}
+
 bool vip_is_missing(const struct core *core, const struct vip *vip)
 {
     const struct service *s = core_service(core, vip->service);
     if (core->rules < RULES_TRUTHFUL || s->is_observed || site_vip_is_unused(core, vip))
         return false;
-    return core->at_ms >= vip_expiry_ms(core, vip) || vip->phase == VIP_LOST ||
+    return core->at_ms >= vip_missing_ms(core, vip) || vip->phase == VIP_LOST ||
            vip_is_unpublished(vip) || bgp_vip_fault(core, vip) != NULL ||
            (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);
 }

@@ -78,6 +78,10 @@ int64_t vip_relax(const struct core *core, struct vip *vip);
 /* The lease that it has, or would have; 0: it is kept. */
 uint32_t vip_lease_ms(const struct vip *vip);
 
+/* From when on it counts as missing. The patience must not delay the report of an outage as long
+ * as it delays the failover. */
+int64_t vip_missing_ms(const struct core *core, const struct vip *vip);
+
 /* How long after its holder was out of reach its lease is over; at least 1. NEVER_MS: it is kept,
  * perhaps by promises. A move may begin then; the release still waits until the end is certain. */
 int64_t vip_patience_ms(const struct core *core, const struct vip *vip);
