@@ -168,6 +168,7 @@ EFFECTS = [
     Effect("query", MARK, MARK, "dns prometheus"),
     Effect("query", MARK, MARK, SQL, USER),
     Effect("database", MARK, MARK, SQL, USER),
+    Effect("database", MARK, MARK, "postgres"),
     Effect("role", "primary", "^critical ", f"not {SQL}"),
     Effect("role", "primary", "^critical ", SQL, USER),
     *ranges(f"not http redis {SQL}"),
