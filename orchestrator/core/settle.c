@@ -141,8 +141,6 @@ static void change_verdict(struct core *core, int32_t service, enum state state)
         s->back_ms = core->at_ms;
     if (s->verdict == STATE_CRITICAL || state == STATE_CRITICAL) {
         stale_dependents(core, service);
-        if (s->is_tied && core->rules >= RULES_PLANNER) /* Its whole group counts as down. */
-            stale_tied(core);
         if (s->has_users && core->rules >= RULES_PLANNER)
             restart_note_outage(core, service, state == STATE_CRITICAL);
     }
@@ -210,16 +208,15 @@ static void settle_stale(struct core *core, int32_t service, bool has_moved,
                          struct effects *effects)
 {
     const struct service *s = core_service(core, service);
-    uint8_t verdict = s->verdict;
+    uint64_t digest = stale_digest_tied(core, service);
     stale_settle(core, service);
     has_moved |= settle_service(core, service, effects);
     core->is_fence_stale |= has_moved;
     if (has_moved && s->is_tied)
         stale_tied(core);
     stale_settle(core, service);
-    /* SAME: its verdict decides where its followers are fit, and so where it is fit itself. */
-    if (s->has_followers && s->verdict != verdict && core->rules >= RULES_PLANNER)
-        stale_service(core, service);
+    if (stale_digest_tied(core, service) != digest)
+        stale_tied(core);
     stale_note(core, service);
     if (has_moved)
         command_limit_count(core);

@@ -10,4 +10,6 @@
 ./whole --servers 5 --scenario health --seeds $((17 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A follower that has lost its node for a moment must not move its head.
 ./whole --servers 5 --seed 9105500801 || exit 1
+# A stop becomes due for one service, which makes a member of another, that is apart from it, unfit.
+./whole --servers 5 --seed 9110500168 || exit 1
 exec "$(dirname "$0")/whole.sh" 5 500 20 30 32 30 0

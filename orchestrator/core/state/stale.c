@@ -3,6 +3,8 @@
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/rules/dependencies.h"
 
+#include <string.h>
+
 enum mark {
     MARK_STALE,
     MARK_BUSY,
@@ -306,6 +308,32 @@ void stale_tied(struct core *core)
     for (int32_t i = 0; i < core_service_count(core); i++)
         if (core_service(core, i)->is_tied || core_service(core, i)->inhibits)
             stale_service(core, i);
+}
+
+static uint64_t add_to_digest(uint64_t digest, const void *record, size_t size)
+{
+    for (size_t at = 0; at + sizeof(digest) <= size; at += sizeof(digest)) {
+        uint64_t word;
+        memcpy(&word, (const char *)record + at, sizeof(word));
+        digest = (digest ^ word) * UINT64_C(0x9e3779b97f4a7c15);
+        digest ^= digest >> 32U;
+    }
+    return digest;
+}
+
+uint64_t stale_digest_tied(const struct core *core, int32_t service)
+{
+    const struct service *s = core_service(core, service);
+    if (!s->is_tied || core->rules < RULES_PLANNER)
+        return 0;
+    uint64_t digest = add_to_digest(0, s, sizeof(*s));
+    digest = add_to_digest(digest, core_service_more(core, s), sizeof(struct service_more));
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
+        const struct member *m = core_member(core, i);
+        digest = add_to_digest(digest, m, sizeof(*m));
+        digest = add_to_digest(digest, core_member_more(core, m), sizeof(struct member_more));
+    }
+    return digest;
 }
 
 void stale_dependents(struct core *core, int32_t service)

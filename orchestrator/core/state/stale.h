@@ -18,6 +18,10 @@ void stale_services(struct core *core);                 /* all */
 void stale_node(struct core *core, int32_t node);       /* the services that use it */
 void stale_tied(struct core *core);                     /* those that have ties, or that inhibit */
 
+/* SAME: tied services read much of each other's state, so any change of it makes them all stale.
+ * This returns a digest of that state, or 0 for a service without ties. */
+uint64_t stale_digest_tied(const struct core *core, int32_t service);
+
 /* This service comes to the node or leaves it: who shares it may be fit there now, or not any more,
  * if it has room for so many only, or if they are to be apart. */
 void stale_shared(struct core *core, int32_t node, int32_t service);
