@@ -130,10 +130,26 @@ static bool check_target(struct move *m)
     return abandon(m);
 }
 
+/* A head also moves because a follower is down. Returns 0 while one still is. */
+static int64_t find_followers_back_ms(const struct move *m)
+{
+    int32_t node = core_member(m->core, m->goal.origin)->node;
+    int64_t back_ms = 0;
+    for (int32_t i = NONE; (i = dependency_next_follower(m->core, m->service, i)) != NONE;) {
+        int32_t own = dependency_member_on(m->core, i, node);
+        if (own == NONE || !works(m, own))
+            return 0;
+        if (core_member(m->core, own)->since_ms > back_ms)
+            back_ms = core_member(m->core, own)->since_ms;
+    }
+    return back_ms;
+}
+
 static bool has_recovered(const struct move *m)
 {
     const struct member *origin = core_member(m->core, m->goal.origin);
-    bool is_new = origin->since_ms > core_service_more(m->core, m->s)->moved_ms;
+    int64_t moved_ms = core_service_more(m->core, m->s)->moved_ms;
+    bool is_new = origin->since_ms > moved_ms || find_followers_back_ms(m) > moved_ms;
     bool is_back = m->goal.rule == RULE_OUT_OF_REACH && service_has_stop(m->s) &&
                    probe_of(m->core, m->goal.origin)->suspicion == SUSPICION_NONE;
     return ((m->goal.rule == RULE_MOVE && is_new) || is_back) && m->goal.member != NONE &&
@@ -210,12 +226,15 @@ static enum action choose_force(const struct move *m)
         (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m) ||
          has_started_after_all(m)))
         return ACTION_KEEP;
-    if (ledger_has_failed_start(m->s) && !has_other_place(m, m->goal.origin))
-        return ACTION_KEEP;
     /* No other member is promoted next to one that is seen to run, even behind closed ports. */
     bool needs_fence = node_is_reached(core_node(m->core, node)) && fence_can(m->core, node);
-    if (m->command.kind != COMMAND_FENCE && !needs_fence &&
-        isolation_is_possible(m->core, m->goal.origin, NULL))
+    bool isolates = m->command.kind != COMMAND_FENCE && !needs_fence &&
+                    isolation_is_possible(m->core, m->goal.origin, NULL);
+    /* A lost node's lease ends anyway, and would prove nothing after a stop without an answer. */
+    if (ledger_has_failed_start(m->s) && !has_other_place(m, m->goal.origin) &&
+        !(isolates && node_is_unreachable(core_node(m->core, node))))
+        return ACTION_KEEP;
+    if (isolates)
         return ACTION_ISOLATE;
     return fence_can(m->core, node) ? ACTION_FENCE : ACTION_KEEP;
 }
