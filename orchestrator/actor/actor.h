@@ -84,6 +84,7 @@ struct actor {
     char name[NAME_SIZE];
     int64_t session; /* the number of the lease channel opened last */
     bool is_leading;
+    bool has_leader;        /* This controller knows one, which may be another. */
     bool is_keeping;        /* A pair has no leader; is_leading then only allows extensions. */
     int64_t fence_until_ms; /* Until then it may switch a node off to break the tie. */
     bool is_stopping;

@@ -31,8 +31,7 @@ enum {
     LAG_MS = 5000,  /* between two reports that only differ in how the standbys lag */
     AGAIN_MS = 200, /* between the rounds for a move */
     /* The log has the leader's readings, so the others can spare the servers. */
-    FOLLOWER_FACTOR = 3,
-    FOLLOWER_MAX_MS = 20000,
+    FOLLOWER_FACTOR = 6,
 };
 
 struct sample {
@@ -438,6 +437,7 @@ void positions_note_promotion(struct actor *actor, const char *service)
 
 void positions_take_duties(struct actor *actor, const Ephor__Lead *lead)
 {
+    actor->has_leader = lead->has_leader;
     for (size_t n = 0; n < actor->reader_count; n++) {
         struct position_reader *reader = &actor->readers[n];
         const Ephor__ReplicationDuty *duty =
@@ -463,11 +463,10 @@ static bool knows_primary(const struct position_reader *reader)
 static int64_t find_interval_ms(const struct position_reader *reader)
 {
     int64_t interval_ms = reader->settings->interval_ms;
-    int64_t spare_ms = FOLLOWER_FACTOR * interval_ms;
     bool follows = !reader->actor->is_leading && reader->actor->rules >= RULES_PATIENCE;
-    if (follows && knows_primary(reader) && interval_ms < FOLLOWER_MAX_MS)
-        return spare_ms < FOLLOWER_MAX_MS ? spare_ms : FOLLOWER_MAX_MS;
-    bool hurries = follows ? !knows_primary(reader) : reader->hurries || reader->repeats;
+    if (follows && knows_primary(reader))
+        return reader->actor->has_leader ? FOLLOWER_FACTOR * interval_ms : interval_ms;
+    bool hurries = follows || reader->hurries || reader->repeats;
     return hurries && interval_ms > POSITION_HURRY_MS ? POSITION_HURRY_MS : interval_ms;
 }
 

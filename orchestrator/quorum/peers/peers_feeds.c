@@ -70,7 +70,7 @@ static bool is_news(const Ephor__Lead *lead, const Ephor__Lead *last)
 {
     return lead->leading || last->leading || lead->n_doubted > 0 || last->n_doubted > 0 ||
            lead->cluster != last->cluster || lead->rules != last->rules ||
-           lead->longest_fresh_ms != last->longest_fresh_ms;
+           lead->longest_fresh_ms != last->longest_fresh_ms || lead->has_leader != last->has_leader;
 }
 
 /* A controller that blocks the quorum of a pair needs no confirmation for extending leases. */
@@ -162,6 +162,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     Ephor__Lead lead = EPHOR__LEAD__INIT;
     int64_t since_ms = engine_fresh_since(q->engine);
     lead.leading = since_ms > 0;
+    lead.has_leader = engine_leader(q->engine) != 0;
     lead.term = q->term;
     lead.fresh_until_ms = lead.extend_until_ms = since_ms > 0 ? since_ms + fresh_for_ms(q) : 0;
     if (lead.leading)
