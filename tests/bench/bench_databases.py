@@ -7,6 +7,7 @@ import contextlib
 import functools
 import json
 import os
+import pathlib
 import random
 import sys
 import time
@@ -50,6 +51,9 @@ class WithEphor(EphorMachines):
         for n in NODES:
             with open(server.lab.path(f"n{n}", "db.conf"), "a", encoding="ascii") as file:
                 file.write("patience=10\n")  # the script's default
+            rules = pathlib.Path(server.lab.path(f"n{n}", "data", "pg", "pg_hba.conf"))
+            rules.write_text(f"host ephor_check ephor_check all scram-sha-256\n{rules.read_text('utf-8')}", "utf-8")
+            server.ask(n, "SELECT pg_reload_conf()")
         with open(server.lab.path("ephor.conf"), encoding="utf-8") as file:
             policy = "nodes : {" + file.read().partition("nodes : {")[2]
         server.lab.edit_all((policy, self.compose_policy(server)),
@@ -61,7 +65,7 @@ class WithEphor(EphorMachines):
         """As ephorctl setup writes it, but without limits on the number of moves."""
         service, replication = fencing_settings(server.port, server.synchronous)
         return f"""nodes : {{ {" ".join(f'n{n} : {{ address = "10.77.0.1{n}"; }};' for n in NODES)} }};
-            checks : {{ postgres : {{ type = "postgres"; interval = "3s"; timeout = "3s"; }}; }};
+            checks : {{ postgres : {{ type = "postgres"; database = "ephor_check"; interval = "3s"; timeout = "3s"; }}; }};
             vips : {{ web : {{ address = "10.77.0.100"; interface = "eth0"; }}; }};
             services : {{ web : {{
                 members = ( {", ".join(f'{{ node = "n{n}"; }}' for n in NODES)} );

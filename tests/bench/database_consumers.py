@@ -73,6 +73,8 @@ class Consumers:
         with open(f"{data}/postgresql.auto.conf", "w", encoding="ascii") as file:
             file.write(f"""port = {PORTS[name]}\nlisten_addresses = ''\nunix_socket_directories = '{self.folder}'
                 archive_mode = off\nsynchronous_standby_names = ''\nshared_buffers = 8MB\nfsync = off\n{setting}\n""")
+        with open(f"{data}/pg_hba.conf", "w", encoding="ascii") as file:
+            file.write("local all all trust\n")
         subprocess.run(["rm", "-f", f"{data}/standby.signal"], check=True)
         if signal:
             subprocess.run(["touch", f"{data}/{signal}"], check=True)
@@ -97,4 +99,7 @@ class Consumers:
         wait_for("the last file is archived", lambda: os.path.exists(f"{ARCHIVE}/{last}"), PATIENCE)
         self.start("backup", "recovery.signal", f"""primary_conninfo = ''\nrecovery_target_name = 'now'
             restore_command = '{PARAMETERS["restore_command"]}'""")
-        return self.count_missing("backup", rows)
+        missing = self.count_missing("backup", rows)
+        if missing:
+            subprocess.run(["tail", "-n", "8", f"{self.folder}/backup.log"], check=False)
+        return missing
