@@ -1,8 +1,12 @@
 """What etc/databases/postgres does with stopped servers, archives, slots and the list of synchronous standbys."""
+import contextlib
 import os
 import re
+import shutil
+import subprocess
 import threading
 
+from database_fencing import commit_that_must_fail
 from lab import claim, wait_for
 from postgres_rounds import Postgres, Postgres18
 from postgres_script import diverge, run_cases, to
@@ -160,6 +164,43 @@ def a_former_primary_rejoins_although_its_archive_has_the_new_timeline(m):
 
 
 @case
+def the_last_writes_of_a_halted_asynchronous_primary_survive_in_the_archive(m):
+    begin_archive(m)
+    m.configure(1, "SET synchronous_standby_names = ''")
+    for n in 2, 3:
+        m.run(n, "detach")
+    session = m.server.connect("n1")
+    m.server.insert(session, 1)
+    session.query("BEGIN; INSERT INTO t VALUES (2)")
+    last = f"data/archive/{session.query('SELECT pg_walfile_name(pg_current_wal_insert_lsn())')[0]}"
+    m.run(1, "halt")
+    with contextlib.suppress(OSError):
+        session.query("COMMIT")
+        claim(False, "a session has survived")
+    claim(m.server.rows_on(1) is None, "it accepts new sessions")
+    wait_for("the last file is archived", lambda: os.path.exists(m.lab.path("n1", last)), PATIENCE / 3)
+    m.run(1, "demote")
+    shutil.copyfile(m.lab.path("n1", last), m.lab.path("n2", last))
+    m.run(2, "promote")
+    m.rejoin(2, 1, 3)
+    for n in NODES:
+        m.wait_for_rows(n, 1)
+
+
+@case
+def a_halted_synchronous_primary_archives_no_waiting_commit(m):
+    """One standby could restore it after another was promoted, and would then confirm nothing until its rewind."""
+    begin_archive(m)
+    for n in 2, 3:
+        m.run(n, "detach")
+    with commit_that_must_fail(m, 1):
+        last = m.ask(1, "SELECT pg_walfile_name(pg_current_wal_insert_lsn())")[0]
+        m.run(1, "halt")
+    m.run(1, "demote")
+    claim(not os.path.exists(m.lab.path("n1", "data", "archive", last)), "it was archived")
+
+
+@case
 def a_stopped_member_is_rewound_while_the_primary_writes(m):
     diverge(m)
     m.run(1, "halt")
@@ -199,6 +240,25 @@ def slots_survive_moves(m):
     m.ask(1, "SELECT pg_drop_replication_slot('changes'), pg_drop_replication_slot('backup')")
     maintain(m)
     claim(slots(m, 2) == ["ephor_n3"] and m.run(2, "verify") == "", f"n2 has {slots(m, 2)}")
+
+
+@case
+def writes_begin_beyond_what_a_subscriber_may_have_received(m):
+    restart_with(m, "wal_level = logical")
+    m.ask(1, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+    maintain(m)
+    m.rejoin(1, 2)
+    m.run(1, "demote")
+    end = m.ask(2, "SELECT pg_last_wal_receive_lsn() - '0/0'")[0]
+    with subprocess.Popen(m.command(2, "promote"), env=m.lab.env) as promotion:
+        def write_first():
+            with contextlib.suppress(OSError):
+                return m.server.connect("n2").query("""SET synchronous_commit = local;
+                    INSERT INTO t VALUES (1) RETURNING pg_current_wal_insert_lsn() - '0/0'""")
+            return None
+        first = wait_for("it takes a write", write_first, PATIENCE, 0)[0]
+    claim(promotion.returncode == 0 and int(first) >> 20 > int(end) >> 20, f"it has written at {first}, after {end}")
+    claim("read_only" not in m.read(2, "data/pg/postgresql.auto.conf"), "it stays read-only")
 
 
 @case
