@@ -228,7 +228,8 @@ class UnfencedRounds(Rounds):
 
 def fencing_settings(port, synchronous):
     """Returns the settings for the service, and those for its group replication."""
-    return (f'fencing = "lease"; role_lease : {{ ports = [ {port} ]; stop = {command("halt")}; }};',
+    grace = 'grace = "300ms";' if synchronous else ""
+    return (f'fencing = "lease"; role_lease : {{ ports = [ {port} ]; stop = {command("halt")}; {grace} }};',
             f"synchronous = {synchronous}; detach = {command('detach')};" if synchronous else "")
 
 

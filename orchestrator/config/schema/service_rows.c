@@ -232,7 +232,7 @@ const struct conf_row conf_service_rows[] = {
                "Command that the node runs when the lease ends. The default is stop or demote."),
     DURATION("services.*.role_lease.duration", 3 * SECOND, MINUTE, .fallback = "\"4s\"",
              .help = "Length of the lease. That of a replicated service is at least its patience."),
-    DURATION("services.*.role_lease.grace", SECOND, 10 * MINUTE,
+    DURATION("services.*.role_lease.grace", 100, 10 * MINUTE,
              .help = "Time for the stop, which a failover waits for after the lease. The default "
                      "is 1s, or 10s with a watchdog."),
     TEXT("services.*.role_lease.watchdog", TEXT, 31,

@@ -107,8 +107,10 @@ static void put_postgres(const struct plan *plan, struct buf *out)
                "    # A primary that is cut off closes its port and stops before another one "
                "is promoted.\n"
                "    fencing = \"lease\";\n"
-               "    role_lease : { ports = [ %d ]; stop = %s; };\n",
-               plan->postgres.port, SCRIPT("halt"));
+               "    role_lease : { ports = [ %d ]; stop = %s;%s };\n",
+               plan->postgres.port, SCRIPT("halt"),
+               /* The grace only protects commits that do not wait for the detached standbys. */
+               plan->postgres.synchronous > 0 ? " grace = \"300ms\";" : "");
     buf_text(out, "  };\n};\n");
 }
 
