@@ -120,11 +120,9 @@ static struct incident *add(struct incidents *all, struct subject of, const stru
         all->count--;
         memmove(all->list, all->list + 1, all->count * sizeof(all->list[0]));
     }
-    uint64_t last = all->count == 0 ? 0 : all->list[all->count - 1].number;
     struct incident *incident = &all->list[all->count++];
     *incident = (struct incident){.service = of.service,
-                                  .index = line->index,
-                                  .number = line->index > last ? line->index : last + 1,
+                                  .number = line->index,
                                   .seen_wall_ms = line->wall_ms,
                                   .last_wall_ms = line->wall_ms,
                                   .object = line->object,
@@ -175,7 +173,7 @@ static void finish_unrecorded(struct incident *open, const struct view *view)
     finish(open, open->last_wall_ms, "its end is not in this journal");
     for (uint32_t i = 0; i < t->count && t->complete_from_wall_ms <= open->last_wall_ms; i++) {
         const struct timeline_event *e = &t->events[i];
-        if (e->index > open->index && e->wall_ms >= open->last_wall_ms &&
+        if (e->index > open->number && e->wall_ms >= open->last_wall_ms &&
             e->state <= STATE_WARNING && e->failing_percent == 0 &&
             strcmp(e->service, open->name) == 0) {
             finish(open, e->wall_ms, "works again");
@@ -193,7 +191,7 @@ static void begin(struct incidents *all, struct subject of, const struct clues *
                   const struct line *line)
 {
     struct incident *incident = find_last(all, of);
-    if (incident == NULL || incident->index != line->index)
+    if (incident == NULL || incident->number != line->index)
         incident = add(all, of, is_same_entry(clues->cause, line) ? clues->cause : line);
     incident->over_wall_ms = 0;
     incident->is_outage |= line->severity == SEVERITY_ERROR;
@@ -243,7 +241,7 @@ static void date_back(struct incidents *all, const struct core *core,
                       const struct timeline_event *election)
 {
     for (struct incident *i = all->list; i < all->list + all->count; i++) {
-        if (i->service == NONE || i->index < election->index ||
+        if (i->service == NONE || i->number < election->index ||
             i->seen_wall_ms < election->led_until_wall_ms ||
             i->seen_wall_ms > election->wall_ms + SOON_MS)
             continue;
@@ -270,7 +268,7 @@ static void date_by_results(struct incidents *all, const struct timeline_event *
     for (struct incident *i = all->list; i < all->list + all->count; i++) {
         if (strcmp(i->name, change->service) != 0)
             continue;
-        if (i->index == change->index && at_ms < i->seen_wall_ms)
+        if (i->number == change->index && at_ms < i->seen_wall_ms)
             i->seen_wall_ms = at_ms;
         else if (i->over_wall_ms == change->wall_ms && at_ms > i->seen_wall_ms &&
                  at_ms > i->decided_wall_ms)

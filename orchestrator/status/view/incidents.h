@@ -3,7 +3,7 @@
  * The journal records their beginning and end (machine/incident_lines.h), and the record of the
  * problem adds why one has ended without a recovery. For the time before these existed, incidents
  * are inferred from other events. The number of an incident is that of its first entry in
- * the log, or the next free one if several services fall with that. */
+ * the log; several services may fall with the same one. */
 #ifndef STATUS_VIEW_INCIDENTS_H
 #define STATUS_VIEW_INCIDENTS_H
 
@@ -14,8 +14,7 @@ enum { INCIDENTS_MAX = 100 };
 struct incident {
     int32_t service; /* NONE: It has left the policy. */
     char name[NAME_SIZE];
-    uint64_t index;                                      /* of its first entry */
-    uint64_t number;                                     /* the same, or the next free one */
+    uint64_t number;
     int64_t seen_wall_ms, decided_wall_ms, over_wall_ms; /* 0: not (yet) */
     const char *object, *cause, *end;                    /* borrowed from the lines */
     int64_t last_wall_ms;                                /* of its newest line */
