@@ -79,7 +79,7 @@ def setup_refuses_postgres_servers_that_it_would_harm(lab: Any) -> None:
     s.configure(1, "synchronous_standby_names = 'ANY 1 (n1, n2, n3)'")
     s.expect(1, "can confirm commits", *CHECK, "--force", nodes="12")
     said = s.expect(0, "synchronous = 1;", *CHECK, "--dry-run")
-    claim('"detach"' in said and 'fencing = "lease"' in said, said)
+    claim('"detach"' in said and 'fencing = "lease"' in said and 'grace = "300ms"' in said, said)
     s.shell(2, f"touch {PG_DATA}/patroni.dynamic.json")
     s.expect(1, "Patroni manages it", *CHECK, "--force")
     s.shell(2, f"rm {PG_DATA}/patroni.dynamic.json")

@@ -230,6 +230,7 @@ def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
         wait_for_readings(3)
     entries = leader.catch_up() - index
     claim(entries < 15, f"20 rounds took {entries} entries")
+    wait_for_readings(6)  # The followers read a third as often.
 
     leader.kill()
     set_positions(lab, "", "standby 105", "standby 100")
@@ -238,6 +239,32 @@ def a_new_leader_knows_the_position_that_was_not_in_the_log(lab):
     set_positions(lab, "", "standby 105", "standby 120")
     wait_for("the others rejoin", lambda: "n2: rejoin: done" in lab.cluster.leader().ctl("journal").stdout, PATIENCE)
     lab.cluster.service_is("n3")
+
+
+@replicated(80, 'interval = "300ms"; max_lag = 10;', controllers=3, seconds=15)
+def controllers_read_positions_at_full_pace_only_without_a_leader(lab):
+    """A check of the same interval is the clock."""
+    def count_readings_per_check(controller):
+        def read():
+            runs = next(row["runs"] for row in controller.json("checks")["checks"] if row["id"] == "web/n1/http")
+            return runs, os.path.getsize(lab.path("n1", "readings"))
+        first = read()
+        wait_for("the check runs 18 times", lambda: read()[0] >= first[0] + 18, PATIENCE, 0.1)
+        last = read()
+        return (last[1] - first[1]) / (last[0] - first[0])
+
+    for n in NODES:
+        write(lab, n, "db", CUSTOM, 0o755)
+    set_positions(lab, "primary 100", "standby 100", "standby 100")
+    lab.cluster.form()
+    lab.cluster.service_is("n1", PATIENCE)
+    survivor = next(c for c in lab.cluster.all if not c.leads())
+    rate = count_readings_per_check(survivor)
+    claim(rate < 2.4, f"three controllers read {rate} times for each check")
+    for controller in lab.cluster.all:
+        if controller is not survivor:
+            controller.kill()
+    wait_for("the last controller keeps the interval", lambda: count_readings_per_check(survivor) > 0.65, PATIENCE)
 
 
 @replicated(80, 'interval = "10m"; max_lag = 10;')
@@ -400,9 +427,21 @@ def has_row(lab, n, row):
     return sql(lab, n, f"SELECT id FROM t WHERE id = {row}") == [row]
 
 
+def count_promotions(lab, n):
+    return sum(line["text"] == f"promote on n{n}: done" for line in lab.journal())
+
+
+def await_promotion(lab, old, promotions):
+    """Returns the number of the next primary, which may be the old one after more than so many promotions."""
+    def look():
+        is_again, service = count_promotions(lab, old) > promotions, lab.service()
+        return service["phase"] == "steady" and (is_again or service["active"] != f"n{old}") and service["active"]
+    return int(wait_for(f"web has left n{old}, or was promoted there again", look, PATIENCE, 0.1)[1])
+
+
 def fail_at_random(lab, is_synchronous):
     """One standby lags, the other may have received more than it has replayed; then the primary dies."""
-    writer, primary, against_priority = Writer(lab), 1, 0
+    writer, primary, against_priority, lost = Writer(lab), 1, 0, set()
     for _ in range(FAILOVERS):
         wait_until_whole(lab, primary)
         lagging, newest = random.sample([n for n in NODES if n != primary], 2)
@@ -416,16 +455,20 @@ def fail_at_random(lab, is_synchronous):
         wait_for("the other standby has more", lambda: sql(
             lab, newest, f"SELECT pg_last_wal_receive_lsn() > '{lsn}'") == ["t"], PATIENCE)
         writer.wait(random.randint(1, 20))
-        is_off = random.random() < 0.3
+        is_off, promotions = random.random() < 0.3, count_promotions(lab, primary)
         if is_off:
             power_off(lab, primary)
         else:
             kill(lab, primary, "postgres")
-        promoted = moved_from(lab, primary)
+        promoted = await_promotion(lab, primary, promotions)
         writer.stop()
-        claim(promoted == newest, f"n{promoted} was promoted, but n{newest} was the newest")
+        # A crashed primary starts again if it has written more than the newest standby has received.
+        is_back = promoted == primary and not is_off and not is_synchronous
+        claim(promoted == newest or is_back, f"n{promoted} was promoted, but n{newest} was the newest")
         missing = writer.missing_on(promoted)
         claim(not (is_synchronous and missing), f"acknowledged rows are missing: {sorted(missing)}")
+        claim(is_off or missing <= lost, f"a reachable primary has lost rows: {sorted(missing - lost)}")
+        lost = missing
         let_through(lab, lagging)
         if is_off:
             lab.lab("power", primary, "on")
