@@ -30,8 +30,10 @@ enum {
     ASYNCHRONOUS_REFRESH_MS = 10000,
     LAG_MS = 5000,  /* between two reports that only differ in how the standbys lag */
     AGAIN_MS = 200, /* between the rounds for a move */
-    /* The log has the leader's readings, so the others can spare the servers. */
-    FOLLOWER_FACTOR = 6,
+    /* The log has the leader's readings, so the others can spare the servers. They do so even more
+     * if it has each of them. */
+    FOLLOWER_FACTOR = 3,
+    LOGGED_FOLLOWER_FACTOR = 6,
 };
 
 struct sample {
@@ -274,7 +276,8 @@ static void end_round(struct position_reader *reader)
                        reader->term != actor->term || roles != reader->roles ||
                        (lags != reader->lags && quiet_ms >= LAG_MS);
     int64_t refresh_ms = reader->settings->synchronous > 0 ? REFRESH_MS : ASYNCHRONOUS_REFRESH_MS;
-    if (!(has_changed || reader->repeats || quiet_ms >= refresh_ms) || !actor_may_act(actor))
+    bool is_due = quiet_ms + reader->settings->interval_ms / 2 >= refresh_ms; /* Rounds vary. */
+    if (!(has_changed || reader->repeats || is_due) || !actor_may_act(actor))
         return;
     send_report(reader);
     reader->repeats = has_changed;
@@ -464,8 +467,9 @@ static int64_t find_interval_ms(const struct position_reader *reader)
 {
     int64_t interval_ms = reader->settings->interval_ms;
     bool follows = !reader->actor->is_leading && reader->actor->rules >= RULES_PATIENCE;
+    int factor = interval_ms < ASYNCHRONOUS_REFRESH_MS ? FOLLOWER_FACTOR : LOGGED_FOLLOWER_FACTOR;
     if (follows && knows_primary(reader))
-        return reader->actor->has_leader ? FOLLOWER_FACTOR * interval_ms : interval_ms;
+        return reader->actor->has_leader ? factor * interval_ms : interval_ms;
     bool hurries = follows || reader->hurries || reader->repeats;
     return hurries && interval_ms > POSITION_HURRY_MS ? POSITION_HURRY_MS : interval_ms;
 }
