@@ -242,10 +242,93 @@ def slots_survive_moves(m):
     claim(slots(m, 2) == ["ephor_n3"] and m.run(2, "verify") == "", f"n2 has {slots(m, 2)}")
 
 
+def create_slot(m, name="changes", plugin="test_decoding"):
+    m.ask(1, f"SELECT pg_create_logical_replication_slot('{name}', '{plugin}')")
+
+
+@case
+def a_copy_delivers_the_commits_between_overlapping_transactions(m):
+    """The slot restarts at a point at which a transaction is open."""
+    restart_with(m, "wal_level = logical")
+    create_slot(m)
+    sessions = [m.server.connect("n1") for _ in range(2)]
+    for turn in range(4):
+        sessions[turn % 2].query("BEGIN; SELECT pg_current_xact_id(), pg_logical_emit_message(true, 'a', 'b')")
+        if turn > 0:
+            sessions[1 - turn % 2].query("COMMIT")
+        m.ask(1, "CHECKPOINT", "SELECT pg_logical_slot_get_changes('changes', NULL, NULL)")
+    m.ask(1, "CHECKPOINT")
+    m.insert(1, 7)
+    maintain(m)
+    m.rejoin(1, 2)
+    sessions[1].query("COMMIT")
+    m.move(1, 2)
+    changes = m.ask(2, "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)")
+    claim(any("id[bigint]:7" in change for change in changes), f"it has skipped a commit: {changes}")
+
+
+@case
+def copies_follow_their_slots_in_any_order_and_by_their_purpose(m):
+    restart_with(m, "wal_level = logical")
+    m.ask(1, "SELECT pg_create_physical_replication_slot('early', true)")
+    create_slot(m)
+    maintain(m)
+    m.rejoin(1, 2)
+    m.ask(1, "SELECT pg_drop_replication_slot('early')", "SELECT pg_create_physical_replication_slot('late', true)")
+    maintain(m, 2)
+    claim({"early", "late", "changes"} & set(slots(m, 2)) == {"late", "changes"}, f"n2 has {slots(m, 2)}")
+    m.ask(1, "SELECT pg_drop_replication_slot('changes')")
+    create_slot(m, plugin="pgoutput")
+    maintain(m, 2)
+    m.wait_for_position(2, "state=broken it lacks the logical slot changes")
+    m.rejoin(1, 2)
+    claim(m.ask(2, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'") == ["pgoutput"], "it is the old")
+
+
+@case
+def a_standby_that_would_not_start_with_a_copy_goes_on_without(m):
+    restart_with(m, "wal_level = logical")
+    create_slot(m)
+    maintain(m)
+    for n, setting, value in (2, "wal_level", "replica"), (3, "max_replication_slots", 1):
+        m.ask(n, f"ALTER SYSTEM SET {setting} = {value}")
+        m.rejoin(1, n)
+        m.wait_for_position(n, f"state=warning it cannot copy the slot changes until it has .*{setting}")
+
+
+@case
+def a_promotion_ends_the_query_that_holds_up_its_replay(m):
+    m.configure(2, "SET max_standby_streaming_delay = '1h'")
+    report = m.server.connect("n2")
+    report.query("BEGIN; SELECT count(*) FROM t")
+    m.ask(1, "TRUNCATE t")
+    m.insert(1, 1)
+    m.wait_for_row(2, "pg_stat_activity WHERE backend_type = 'startup' AND wait_event_type = 'Lock'")
+    m.move(1, 2)
+    m.wait_for_rows(2, 1)
+
+
+@case
+def stopped_processes_of_a_standby_are_noticed(m):
+    def signal(name, kind):
+        m.lab.lab("on", 2, "sh", "-c", f"kill -s {name} {pids[kind]}")
+    pids = {kind: m.ask(2, f"SELECT pid FROM pg_stat_activity WHERE backend_type = '{kind}'")[0]
+            for kind in ("startup", "walreceiver")}
+    m.set(2, "patience=2")
+    signal("STOP", "startup")
+    m.insert(1, 1, 2000)
+    m.wait_for_position(2, "state=warning its replay does not advance")
+    signal("CONT", "startup")
+    wait_for("the warning ends", lambda: "state=" not in m.run(2, "position"), PATIENCE / 3, 0.2)
+    m.set(2, "")
+    signal("STOP", "walreceiver")
+    m.run(2, "detach")
+
+
 @case
 def writes_begin_beyond_what_a_subscriber_may_have_received(m):
     restart_with(m, "wal_level = logical")
-    m.ask(1, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+    create_slot(m)
     maintain(m)
     m.rejoin(1, 2)
     m.run(1, "demote")
@@ -264,7 +347,7 @@ def writes_begin_beyond_what_a_subscriber_may_have_received(m):
 @case
 def a_slot_that_was_left_behind_is_reported(m):
     restart_with(m, "wal_level = logical")
-    m.ask(1, "SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+    create_slot(m)
     m.move(1, 2)
     m.wait_for_position(1, "state=warning only it has the slot changes")
     m.ask(1, "SELECT pg_drop_replication_slot('changes')")
