@@ -52,6 +52,7 @@ struct jobs {
     int64_t started_ms;
     Ephor__PassiveResults *postponed; /* NULL: There are none. */
     struct timer *postponed_timer;    /* NULL until it is needed */
+    bool takes_postponed;
 };
 
 /* 0 or ERR_NOMEM. loop, http and reporter are borrowed. */

@@ -59,15 +59,18 @@ static void on_postponed(void *data)
     for (size_t i = 0; i < jobs->count; i++)
         if (jobs->list[i]->more != NULL)
             jobs->list[i]->more->has_postponed = false;
+    jobs->takes_postponed = true;
     jobs_take_passive(jobs, results);
+    jobs->takes_postponed = false;
     ephor__passive_results__free_unpacked(results, NULL);
 }
 
 /* Only the newest opinion is reported. A failure that follows a recovery at once, as in a spool,
- * would look like the earlier one and keep its acknowledgement, so the recovery gets a moment. */
+ * would look like the earlier one and keep its acknowledgement, so the recovery lasts until the
+ * notifier, which looks once a second, has seen it. Later recoveries in that spool do not wait. */
 static bool postpone(struct jobs *jobs, struct job_more *more, const Ephor__PassiveResult *result)
 {
-    enum { RECOVERY_MS = 500, POSTPONED_MAX = 100000 };
+    enum { RECOVERY_MS = 2500, POSTPONED_MAX = 100000 };
     bool is_early = result->state != EPHOR__STATE__STATE_OK && more->recovered_ms != 0 &&
                     now_mono_ms() < more->recovered_ms + RECOVERY_MS;
     if ((!is_early && !more->has_postponed) ||
@@ -108,7 +111,7 @@ static void take_result(struct jobs *jobs, struct job *job, const Ephor__Passive
         more->found_s = passive_found_s(result->time_s, now_s);
         set_received(more, received_wall_ms);
         if (o.state == EPHOR__STATE__STATE_OK && job->is_known && job->opinion != STATE_OK &&
-            job->opinion != STATE_UNKNOWN)
+            job->opinion != STATE_UNKNOWN && !jobs->takes_postponed)
             more->recovered_ms = now_mono_ms();
     }
     if (is_dated && now_wall_ms() - received_wall_ms >= job->check->fresh_ms &&
