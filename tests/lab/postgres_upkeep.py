@@ -115,6 +115,18 @@ def a_standby_that_could_not_follow_a_higher_limit_says_so(m):
     m.fails(2, ("verify",), "set max_locks_per_transaction = 128")
 
 
+@case
+def a_member_starts_although_a_lower_limit_awaits_its_restart(m):
+    for n in NODES:
+        m.ask(n, "ALTER SYSTEM SET max_connections = 12", "ALTER SYSTEM SET max_locks_per_transaction = 32")
+    m.move(1, 2)
+    m.kill(2)
+    m.run(2, "demote")
+    m.run(2, "promote")
+    for n in 1, 2:
+        claim(re.findall(r"max_connections = (.*)", m.read(n, "data/pg/postgresql.auto.conf")) == ["'12'"], "it is undone")
+
+
 def begin_archive(m):
     for n in NODES:
         m.lab.lab("on", n, "install", "-d", "-o", "postgres", "/run/node/data/archive")
@@ -135,6 +147,20 @@ def the_backlog_of_a_former_primary_reaches_the_archive(m):
     m.rejoin(2, 1)
     claim(names <= set(os.listdir(m.lab.path("n1", "data", "archive"))), "the archive has a hole")
     claim("state=" not in m.run(1, "position"), "it asks for another rejoin")
+
+
+@case
+def an_archiver_that_hangs_is_reported(m):
+    begin_archive(m)
+    m.run(1, "enroll")
+    m.configure(1, "SET archive_command = 'while test -e ../blocked; do sleep 0.1; done'")
+    write(m.lab, 1, "data/blocked", "")
+    m.set(1, "patience=1")
+    m.run(1, "verify")
+    m.ask(1, "SELECT pg_logical_emit_message(true, 'a', 'b')", "SELECT pg_switch_wal()")
+    wait_for("it is reported", lambda: "fails or hangs" in m.attempt(1, "verify")[1], PATIENCE / 3, 0.5)
+    os.remove(m.lab.path("n1", "data", "blocked"))
+    wait_for("it has caught up", lambda: m.attempt(1, "verify")[0] == 0, PATIENCE / 3, 0.2)
 
 
 @case
@@ -283,6 +309,28 @@ def copies_follow_their_slots_in_any_order_and_by_their_purpose(m):
     m.wait_for_position(2, "state=broken it lacks the logical slot changes")
     m.rejoin(1, 2)
     claim(m.ask(2, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'") == ["pgoutput"], "it is the old")
+
+
+@case
+def moves_keep_the_position_of_a_physical_slot_whose_consumer_is_away(m):
+    def write_wal(n):
+        for _ in range(3):
+            m.ask(n, "SELECT pg_logical_emit_message(true, 'a', 'b')", "SELECT pg_switch_wal()", "CHECKPOINT")
+    restart_with(m, "wal_keep_size = 0")
+    m.ask(1, "CHECKPOINT")
+    m.wait_for_row(1, "pg_stat_replication WHERE replay_lsn = pg_current_wal_flush_lsn() OFFSET 1")
+    m.ask(2, "CHECKPOINT")
+    place = m.ask(1, "SELECT lsn FROM pg_create_physical_replication_slot('backup', true)")[0]
+    maintain(m, 1, 2)
+    write_wal(1)
+    m.wait_for_row(1, "pg_stat_replication WHERE replay_lsn = pg_current_wal_flush_lsn() OFFSET 1")
+    m.ask(3, "CHECKPOINT")
+    maintain(m, 3, 3)
+    m.wait_for_position(3, "state=warning it lacks WAL that the slot backup")
+    for old, new in (1, 2), (2, 1):
+        m.move(old, new)
+        write_wal(new)
+    m.wait_for_row(1, f"pg_replication_slots WHERE slot_name = 'backup' AND restart_lsn <= '{place}'")
 
 
 @case
