@@ -53,6 +53,7 @@ struct source { /* one member */
     struct followers followers;
     bool has_outsider; /* The last round has found one among its followers. */
     bool is_excluded;
+    bool ends_output; /* It has done so once, so its command leaves no process that holds it. */
     enum server_state server;
     char remark[TEXT_SIZE];
     struct upkeep upkeep;
@@ -355,6 +356,8 @@ static void read_answer(struct source *source, const Ephor__RemoteCheckDone *don
         text_copy(source->problem, TEXT_SIZE, done->unasked);
     else if (done->timed_out)
         text_copy(source->problem, TEXT_SIZE, "no answer in time");
+    else if (done->held && source->ends_output) /* A cut has taken all but its first line. */
+        text_copy(source->problem, TEXT_SIZE, "its output has not ended in time");
     else if (done->status != 0)
         text_format(source->problem, TEXT_SIZE, "exit %u%s%s", done->status,
                     said[0] == '\0' ? "" : ": ", said);
@@ -364,6 +367,7 @@ static void read_answer(struct source *source, const Ephor__RemoteCheckDone *don
         add_second_line(source->answer.text, text_of(&done->out));
     if (source->problem[0] != '\0')
         source->answer.text[0] = '\0';
+    source->ends_output |= source->problem[0] == '\0' && !done->held;
 }
 
 static void on_answer(void *data, const Ephor__RemoteCheckDone *done)

@@ -267,6 +267,37 @@ def controllers_read_positions_at_full_pace_only_without_a_leader(lab):
     wait_for("the last controller keeps the interval", lambda: count_readings_per_check(survivor) > 0.65, PATIENCE)
 
 
+@replicated(80, 'interval = "300ms"; max_lag = 10;', seconds=10)
+def the_first_line_of_a_longer_position_does_not_count_alone(lab):
+    """A process that holds the output delays its rest, as a cut or a stall does. On n3 one always does."""
+    holding = CUSTOM.replace("position) ", "position) sleep 2 2>/dev/null & ")
+    for n in NODES:
+        write(lab, n, "db", holding if n == 3 else CUSTOM, 0o755)
+    set_positions(lab, "primary 100", "standby 100", "standby 93")
+    lab.start()
+    wait_for("the standbys are known", lambda: "n3: it is 7 behind" in lab.ctl("why", "web").stdout, PATIENCE)
+    write(lab, 2, "db.new", holding, 0o755)
+    os.rename(lab.path("n2", "db.new"), lab.path("n2", "db"))
+    wait_for("n2 is unknown", lambda: "its output has not ended" in lab.ctl("why", "web").stdout, PATIENCE / 3)
+
+
+@replicated(80, 'interval = "300ms"; max_lag = 10;', seconds=10)
+def a_drain_ends_only_after_the_rejoin(lab):
+    """A rejoin would start a server that the operator has just stopped."""
+    script = CUSTOM.replace("verify)", """promote) echo primary 100 >/run/node/position ;;
+        demote) echo standby 100 >/run/node/position ;;
+        rejoin) n=$(($(wc -l </run/node/readings) + 6))
+            until [ $(wc -l </run/node/readings) -ge $n ]; do sleep 0.1; done; touch /run/node/rejoined ;;
+        verify)""")
+    for n in NODES:
+        write(lab, n, "db", script, 0o755)
+    set_positions(lab, "primary 100", "standby 100", "standby 100")
+    lab.start()
+    wait_until_whole(lab, 1)
+    lab.ctl("drain", "n1", "--yes")
+    claim(os.path.exists(lab.path("n1", "rejoined")), "the drain has ended before the rejoin")
+
+
 @replicated(80, 'interval = "10m"; max_lag = 10;')
 def the_position_of_a_new_primary_is_recorded_at_once(lab):
     script = CUSTOM.replace("verify)", "promote) echo primary a:100 b:107 >/run/node/position ;;\nverify)")

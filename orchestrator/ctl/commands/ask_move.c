@@ -316,10 +316,21 @@ static size_t count_down(const json_t *status, json_t *leaving, bool tells)
     return down;
 }
 
+/* The rejoin starts a demoted server, also if a person has just stopped its unit. */
+static bool is_rejoining(const json_t *status, const char *node)
+{
+    FOR_EACH_JSON (service, json_object_get(status, "services")) {
+        const json_t *member = json_find(json_object_get(service, "members"), "node", node);
+        if (member != NULL && strcmp(json_text(member, "step"), "rejoining") == 0)
+            return true;
+    }
+    return false;
+}
+
 static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_on)
 {
     int64_t start_ms = now_mono_ms(), still_ms = start_ms;
-    bool is_stalled = false;
+    bool is_stalled = false, rejoins = false;
     while (now_mono_ms() - start_ms < WAIT_MAX_MS) {
         json_t *status;
         size_t moving;
@@ -332,9 +343,10 @@ static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_o
         is_stalled |= down > 0 && moving == 0;
         if (moving > 0 && !is_stalled)
             still_ms = now_mono_ms();
+        rejoins = left == 0 && is_rejoining(status, ctl->operands[0]);
         /* After a failed stop, dependants start again only when new results have come. */
-        bool is_over =
-            moving == 0 && (left == 0 || now_mono_ms() - still_ms > (down > 0 ? 12000 : 2000));
+        bool is_over = moving == 0 && !rejoins &&
+                       (left == 0 || now_mono_ms() - still_ms > (down > 0 ? 12000 : 2000));
         print_switched_off(ctl, status, were_on);
         if (is_over && !ctl->is_json) {
             count_left(ctl, status, true, &moving);
@@ -348,7 +360,9 @@ static int wait_for_drain(const struct ctl *ctl, json_t *leaving, json_t *were_o
             return left == 0 ? CTL_OK : CTL_FAILED;
         usleep(LOOK_US);
     }
-    out_error("services are still active on %s after %d s", ctl->operands[0], WAIT_MAX_MS / 1000);
+    out_error("%s on %s after %d s",
+              rejoins ? "a database is still rejoining" : "services are still active",
+              ctl->operands[0], WAIT_MAX_MS / 1000);
     return CTL_FAILED;
 }
 
