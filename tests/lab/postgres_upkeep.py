@@ -108,11 +108,48 @@ def rejoin_keeps_the_rest_of_the_source(m):
 
 
 @case
-def a_standby_that_could_not_follow_a_higher_limit_says_so(m):
+def a_standby_restarts_to_follow_a_higher_limit(m):
     m.ask(1, "ALTER SYSTEM SET max_locks_per_transaction = 128")
     m.lab.lab("on", 1, "sh", "-c", "/run/node/server stop; /run/node/server start")
-    m.wait_for_position(2, "state=warning its replay is paused")
+    m.insert(1, 1)
+    for n in 2, 3:
+        m.wait_for_position(n, "state=broken its replay needs a restart")
     m.fails(2, ("verify",), "set max_locks_per_transaction = 128")
+    m.rejoin(1, 2)
+    m.wait_for_rows(2, 1)
+    m.move(1, 3)
+    m.wait_for_rows(3, 1)
+
+
+@case
+def a_member_rejoins_after_a_crash_during_its_promotion(m):
+    m.run(2, "promote")
+    m.insert(2, 1)
+    m.kill(2)
+    with open(m.lab.path("n2", "data", "pg", "postgresql.auto.conf"), "a", encoding="ascii") as file:
+        file.write("include 'standby.signal'\n")
+    claim("discarded" in m.run(2, *to(1)), "it was not rewound")
+
+
+@case
+def a_demotion_does_not_wait_for_a_silent_standby(m):
+    m.configure(1, "SET wal_sender_timeout = 0")
+    receiver = m.ask(3, "SELECT pid FROM pg_stat_wal_receiver")[0]
+    m.lab.lab("on", 3, "sh", "-c", f"kill -s STOP {receiver}")
+    m.set(1, "patience=3600")
+    m.run(1, "demote")
+    claim(end_of(m, 1) == end_of(m, 2), f"{end_of(m, 1)} {end_of(m, 2)}")
+
+
+@case
+def an_abandoned_slot_is_reported_before_it_fills_the_disk(m):
+    m.run(1, "enroll")
+    m.ask(1, "ALTER SYSTEM SET max_wal_size = 4", "ALTER SYSTEM SET wal_keep_size = 2", "SELECT pg_reload_conf()",
+          "SELECT pg_create_physical_replication_slot('forgotten', true)")
+    m.run(1, "verify")
+    for _ in range(6):
+        m.ask(1, "SELECT pg_logical_emit_message(true, 'a', 'b')", "SELECT pg_switch_wal()")
+    m.fails(1, ("verify",), "drop forgotten")
 
 
 @case
