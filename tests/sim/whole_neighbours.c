@@ -34,6 +34,11 @@ int segment_find(const struct ip_address *address, struct segment *segment)
     return c->host->is_unplugged && !c->whole->link.hides_cable ? ERR_CLOSED : ERR_OK;
 }
 
+int segment_find_gateway(const struct ip_address *gateway, struct segment *segment)
+{
+    return segment_find(gateway, segment);
+}
+
 static bool is_neighbour(const struct whole_node *a, const struct whole_node *b)
 {
     return a != b && !a->is_unplugged && !b->is_unplugged && !a->whole->link.is_split;

@@ -95,6 +95,23 @@ TEST(routes_tell_the_link)
     ck_assert_int_eq(find("192.0.2.3", &s), ERR_NOT_FOUND);
 }
 
+TEST(a_default_router_is_found_outside_of_the_networks, .rows = 2)
+{
+    struct ip_address router, other;
+    struct segment s;
+    if (!segment_init())
+        return;
+    ck_assert(neighbour_parse_address(_i == 0 ? "192.0.2.1" : "fe80::1", &router));
+    ck_assert(neighbour_parse_address(_i == 0 ? "192.0.2.2" : "fe80::2", &other));
+    ck_assert_int_eq(segment_find_gateway(&router, &s), ERR_NOT_FOUND);
+    run_in(0, "ip route add default via 192.0.2.1 dev br0 onlink\n"
+              "ip route add default via fe80::1 dev br0");
+    ck_assert_int_eq(segment_find_gateway(&router, &s), ERR_OK);
+    ck_assert_str_eq(s.interface, "br0");
+    ck_assert_int_eq(segment_find_gateway(&other, &s), ERR_NOT_FOUND);
+    ck_assert_int_eq(segment_find(&router, &s), ERR_NOT_FOUND);
+}
+
 TEST(a_link_without_carrier_is_told_from_none)
 {
     struct segment s;
@@ -302,6 +319,21 @@ TEST(machines_are_known_by_their_macs)
     ck_assert_int_eq(macs_owner(l.macs, &l.segment, "10.9.0.11", l.mac), MAC_ANOTHERS);
     macs_learn(l.macs, &l.segment, "no-such-host.invalid");
     macs_free(l.macs);
+}
+
+TEST(all_interfaces_of_this_machine_are_its_own)
+{
+    static const uint8_t second[MAC_SIZE] = {2, 0, 0, 0, 7, 7},
+                         other[MAC_SIZE] = {2, 0, 0, 0, 7, 8};
+    if (!segment_init())
+        return;
+    run_in(0, "ip link add second address 02:00:00:00:07:07 type veth peer name far");
+    struct macs *macs = macs_new(loop, neighbours);
+    struct segment segment = segment_of("10.9.0.100");
+    macs_learn(macs, &segment, "10.9.0.1");
+    ck_assert_int_eq(macs_owner(macs, &segment, "10.9.0.1", second), MAC_ITS_OWN);
+    ck_assert_int_eq(macs_owner(macs, &segment, "10.9.0.1", other), MAC_ANOTHERS);
+    macs_free(macs);
 }
 
 SUITE(.setup = set_up, .teardown = tear_down);

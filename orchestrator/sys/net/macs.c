@@ -6,7 +6,9 @@
 #include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/now.h"
 
+#include <ifaddrs.h>
 #include <netinet/in.h>
+#include <netpacket/packet.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +24,7 @@ struct machine { /* as it is known on one segment */
     int segment;
     uint8_t list[MACS_MAX][MAC_SIZE]; /* the newest first */
     size_t count;
+    bool is_this_one;
     int64_t asked_ms;
     struct question question;
     struct machine *next;
@@ -169,10 +172,27 @@ void macs_learn(struct macs *macs, const struct segment *segment, const char *ho
         return;
     machine->asked_ms = now_mono_ms();
     segment_find(&machine->question.address, &own);
+    machine->is_this_one = own.has_address;
     if (own.has_address)
         on_answer(machine, segment->mac);
     else
         neighbours_ask(macs->neighbours, &machine->question, segment);
+}
+
+/* A second interface in the same network answers for the machine's addresses, too. */
+static bool is_local(const uint8_t mac[MAC_SIZE])
+{
+    struct ifaddrs *all;
+    bool is_found = false;
+    if (getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        const struct sockaddr_ll *link = (const void *)i->ifa_addr;
+        is_found |= link != NULL && link->sll_family == AF_PACKET && link->sll_halen == MAC_SIZE &&
+                    memcmp(link->sll_addr, mac, MAC_SIZE) == 0;
+    }
+    freeifaddrs(all);
+    return is_found;
 }
 
 enum mac_owner macs_owner(const struct macs *macs, const struct segment *segment, const char *host,
@@ -181,7 +201,8 @@ enum mac_owner macs_owner(const struct macs *macs, const struct segment *segment
     const struct machine *machine = find(macs, segment->index, host);
     if (machine == NULL || machine->count == 0)
         return MAC_NOT_KNOWN;
-    return is_of(machine, mac) ? MAC_ITS_OWN : MAC_ANOTHERS;
+    return is_of(machine, mac) || (machine->is_this_one && is_local(mac)) ? MAC_ITS_OWN
+                                                                          : MAC_ANOTHERS;
 }
 
 struct macs *macs_new(struct loop *loop, struct neighbours *neighbours)

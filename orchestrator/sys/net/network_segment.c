@@ -38,9 +38,18 @@ static ssize_t ask_kernel(int fd, const struct ip_address *address, void *answer
     return recv(fd, answer, size, MSG_DONTWAIT); /* it is there when send returns */
 }
 
-/* The interface of a route that needs no router; 0: it does, or there is none. */
-static int read_route(const struct nlmsghdr *head, size_t size, bool *is_own)
+static bool names_router(const struct rtattr *a, const struct ip_address *router)
 {
+    return router != NULL && RTA_PAYLOAD(a) == (router->is_v6 ? 16U : 4U) &&
+           memcmp(RTA_DATA(a), router->bytes, RTA_PAYLOAD(a)) == 0;
+}
+
+/* Returns the interface of a route through this router, or of one without any if that is NULL. It
+ * returns 0 for another route. */
+static int read_route(const struct nlmsghdr *head, size_t size, const struct ip_address *router,
+                      bool *is_own)
+{
+    bool has_router = false;
     const struct rtmsg *route = NLMSG_DATA(head);
     int index = 0;
     if (!NLMSG_OK(head, size) || head->nlmsg_type != RTM_NEWROUTE ||
@@ -52,10 +61,13 @@ static int read_route(const struct nlmsghdr *head, size_t size, bool *is_own)
     for (const struct rtattr *a = RTM_RTA(route); RTA_OK(a, left); a = RTA_NEXT(a, left)) {
         if (a->rta_type == RTA_OIF && RTA_PAYLOAD(a) == sizeof(index))
             memcpy(&index, RTA_DATA(a), sizeof(index));
-        if (a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA || a->rta_type == RTA_MULTIPATH)
+        if (a->rta_type == RTA_GATEWAY && names_router(a, router))
+            has_router = true;
+        else if (a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA ||
+                 a->rta_type == RTA_MULTIPATH)
             return 0;
     }
-    return index;
+    return has_router == (router != NULL) ? index : 0;
 }
 
 /* What else there is to know of the interface. */
@@ -77,19 +89,16 @@ static int look_at(int fd, struct segment *segment)
     return is_up ? ERR_OK : ERR_CLOSED;
 }
 
-int segment_find(const struct ip_address *address, struct segment *segment)
+static int find_route(const struct ip_address *address, const struct ip_address *router,
+                      struct segment *segment)
 {
     _Alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
-    *segment = (struct segment){.index = 0};
-    /* fe80::/10 is on every link, and which one is meant is not known here. */
-    if (address->is_v6 && address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80)
-        return ERR_NOT_FOUND;
     int netlink = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
     int inet = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     ssize_t size = netlink < 0 ? -1 : ask_kernel(netlink, address, answer, sizeof(answer));
     int err = size < 0 || inet < 0 ? ERR_IO : ERR_NOT_FOUND;
     if (err != ERR_IO)
-        segment->index = read_route((const struct nlmsghdr *)(void *)answer, (size_t)size,
+        segment->index = read_route((const struct nlmsghdr *)(void *)answer, (size_t)size, router,
                                     &segment->has_address);
     if (segment->index > 0)
         err = look_at(inet, segment);
@@ -98,4 +107,27 @@ int segment_find(const struct ip_address *address, struct segment *segment)
     if (inet >= 0)
         close(inet);
     return err;
+}
+
+static bool is_link_local(const struct ip_address *address)
+{
+    return address->is_v6 && address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
+}
+
+/* fe80::/10 is on every link, and which one is meant is not known here. */
+int segment_find(const struct ip_address *address, struct segment *segment)
+{
+    *segment = (struct segment){.index = 0};
+    return is_link_local(address) ? ERR_NOT_FOUND : find_route(address, NULL, segment);
+}
+
+/* The route to an onlink gateway leads through itself. That to an address for documentation
+ * (RFC 3849) is the default one; nothing is sent to it. */
+int segment_find_gateway(const struct ip_address *gateway, struct segment *segment)
+{
+    static const struct ip_address anywhere = {.is_v6 = true, .bytes = {0x20, 0x01, 0x0d, 0xb8}};
+    int err = segment_find(gateway, segment);
+    if (err != ERR_NOT_FOUND)
+        return err;
+    return find_route(is_link_local(gateway) ? &anywhere : gateway, gateway, segment);
 }

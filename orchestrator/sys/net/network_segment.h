@@ -17,4 +17,7 @@ struct segment {
  * there, and down; ERR_IO. */
 int segment_find(const struct ip_address *address, struct segment *segment);
 
+/* This also finds a default router that is link-local, or outside of the link's networks. */
+int segment_find_gateway(const struct ip_address *gateway, struct segment *segment);
+
 #endif
