@@ -74,7 +74,8 @@ static bool is_cut_off(const struct quorum *q)
     uint32_t reached = 0, lost = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct controller_state *c = &core->controllers[seat - 1];
-        if (seat != q->seat && c->is_member && c->votes && c->presence != PRESENCE_ABSENT)
+        if (seat != q->seat && c->is_member && c->votes && c->presence != PRESENCE_ABSENT &&
+            !presence_has_lost_link(q, id_of_seat(q, seat)))
             return false;
     }
     for (int32_t i = 0; i < core_node_count(core); i++) {

@@ -169,6 +169,13 @@ int64_t presence_silence_ms(const struct quorum *q, const Ephor__ClusterMember *
     return now_mono_ms() - received_ms;
 }
 
+bool presence_has_lost_link(const struct quorum *q, uint32_t id)
+{
+    struct engine_peer peer;
+    return engine_peer(q->engine, id, &peer) && peer.answered_ms > 0 &&
+           now_mono_ms() - peer.answered_ms >= absent_ms(q);
+}
+
 static void give_up(struct quorum *q, const Ephor__ClusterMember *member)
 {
     const struct controller_state *c = &q->machine.core->controllers[member->seat - 1];

@@ -36,4 +36,8 @@ void presence_set_resolver(struct quorum *quorum, const Ephor__ResolverState *st
 /* Another term: what was proposed in the last one may be lost. */
 void presence_restart(struct quorum *quorum);
 
+/* Through shared disks, a controller that was given up reports its return at once, also without a
+ * network. Only its link shows whether the leader reaches it. */
+bool presence_has_lost_link(const struct quorum *q, uint32_t id);
+
 #endif
