@@ -79,6 +79,14 @@ def rejoin_starts_a_crashed_standby_but_not_one_that_a_person_has_stopped(m):
 
 
 @case
+def a_primary_that_has_restarted_as_a_standby_is_not_broken(m):
+    m.run(1, "enroll")
+    m.lab.lab("on", 1, "sh", "-c", "/run/node/server stop; /run/node/server start")
+    m.wait_for_position(1, "^standby")
+    claim("state=" not in m.run(1, "position"), "it would be replaced before its checks pass again")
+
+
+@case
 def a_full_server_says_that_it_is_alive(m):
     sessions = []
     try:
