@@ -276,7 +276,9 @@ static void end_round(struct position_reader *reader)
     bool has_changed = reader->order != 0 || reader->follows_promotion ||
                        reader->term != actor->term || roles != reader->roles ||
                        (lags != reader->lags && quiet_ms >= LAG_MS);
-    int64_t refresh_ms = reader->settings->synchronous > 0 ? REFRESH_MS : ASYNCHRONOUS_REFRESH_MS;
+    /* Only an entry advances the time of the rules, and so ends a hurry that has a deadline. */
+    bool is_quiet = reader->settings->synchronous > 0 && !reader->hurries;
+    int64_t refresh_ms = is_quiet ? REFRESH_MS : ASYNCHRONOUS_REFRESH_MS;
     bool is_due = quiet_ms + reader->settings->interval_ms / 2 >= refresh_ms; /* Rounds vary. */
     if (!(has_changed || reader->repeats || is_due) || !actor_may_act(actor))
         return;
