@@ -232,6 +232,24 @@ TEST(test_rule_44_repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
     ck_assert_uint_eq(core_vip(b.core, 0)->granted_lease_ms, LEASE_MS);
 }
 
+TEST(a_long_absence_is_no_lapse_although_no_check_could_fail)
+{
+    begin();
+    service_settings(core_service(b.core, 0))->flaps_max = 5;
+    for (int i = 0; i < 5; i++) {
+        uint32_t from = (uint32_t)core_vip(b.core, 0)->holder;
+        lose(draft.node_names[from]);
+        hand_over(draft.node_names[from], draft.node_names[1 - from]);
+        bench_say(&b, 1, from, STATE_UNKNOWN);
+        bench_wait(&b, 20000);
+        bench_reach(&b, draft.node_names[from], true);
+        passes(from);
+        if (core_vip(b.core, 0)->phase == VIP_GRANTED)
+            bench_done(&b, ORDER_HOLD, draft.node_names[1 - from]);
+        ck_assert_uint_eq(core_vip(b.core, 0)->granted_lease_ms, LEASE_MS);
+    }
+}
+
 TEST(leases_stay_after_real_failures_or_without_flaps_max, .rows = 2)
 {
     begin();

@@ -15,6 +15,15 @@ void lapses_note_move(struct core *core, int32_t member)
         core_change_member(core, m)->has_lapsed = true;
 }
 
+/* Checks that run over SSH do not fail while their node is away. No longer lease would have
+ * bridged such a time. */
+static bool was_long_unmeasured(const struct core *core, const struct member *m)
+{
+    enum { LONG_MS = 8000 };
+    return core->rules >= RULES_PLANNER && m->verdict == STATE_UNKNOWN &&
+           core->at_ms - m->since_ms >= LONG_MS;
+}
+
 static void count_lapses(struct core *core, struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -24,7 +33,7 @@ static void count_lapses(struct core *core, struct service *s)
             (!has_failed && !node_is_reached(core_node(core, m->node))))
             continue;
         core_change_member(core, m)->has_lapsed = false;
-        if (!has_failed)
+        if (!has_failed && !was_long_unmeasured(core, m))
             budget_spend(&core_change_service(core, s)->lapses, core->at_ms);
     }
 }
