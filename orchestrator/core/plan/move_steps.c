@@ -130,26 +130,12 @@ static bool check_target(struct move *m)
     return abandon(m);
 }
 
-/* A head also moves because a follower is down. Returns 0 while one still is. */
-static int64_t find_followers_back_ms(const struct move *m)
-{
-    int32_t node = core_member(m->core, m->goal.origin)->node;
-    int64_t back_ms = 0;
-    for (int32_t i = NONE; (i = dependency_next_follower(m->core, m->service, i)) != NONE;) {
-        int32_t own = dependency_member_on(m->core, i, node);
-        if (own == NONE || !works(m, own))
-            return 0;
-        if (core_member(m->core, own)->since_ms > back_ms)
-            back_ms = core_member(m->core, own)->since_ms;
-    }
-    return back_ms;
-}
-
 static bool has_recovered(const struct move *m)
 {
     const struct member *origin = core_member(m->core, m->goal.origin);
     int64_t moved_ms = core_service_more(m->core, m->s)->moved_ms;
-    bool is_new = origin->since_ms > moved_ms || find_followers_back_ms(m) > moved_ms;
+    bool is_new = origin->since_ms > moved_ms ||
+                  dependency_followers_back_ms(m->core, m->goal.origin) > moved_ms;
     bool is_back = m->goal.rule == RULE_OUT_OF_REACH && service_has_stop(m->s) &&
                    probe_of(m->core, m->goal.origin)->suspicion == SUSPICION_NONE;
     return ((m->goal.rule == RULE_MOVE && is_new) || is_back) && m->goal.member != NONE &&

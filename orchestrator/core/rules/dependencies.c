@@ -148,3 +148,17 @@ bool dependency_is_group_down(const struct core *core, int32_t head)
             return true;
     return false;
 }
+
+int64_t dependency_followers_back_ms(const struct core *core, int32_t head_member)
+{
+    const struct member *head = core_member(core, head_member);
+    int64_t back_ms = 0;
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head->service, i)) != NONE;) {
+        int32_t own = dependency_member_on(core, i, head->node);
+        if (own == NONE || core_member(core, own)->verdict > STATE_WARNING)
+            return 0;
+        if (core_member(core, own)->since_ms > back_ms)
+            back_ms = core_member(core, own)->since_ms;
+    }
+    return back_ms;
+}

@@ -87,4 +87,7 @@ bool dependency_holds_actions(const struct core *core, int32_t service, struct t
 /* Returns a service that this one follows or requires, and that is stopped on request, or NONE. */
 int32_t dependency_find_stopped(const struct core *core, int32_t service);
 
+/* Returns since when all followers work on the node of this member, or 0 if one does not. */
+int64_t dependency_followers_back_ms(const struct core *core, int32_t head_member);
+
 #endif
