@@ -51,7 +51,8 @@ void whole_data_check_fact(struct whole *whole, const struct whole_truth *truth,
             continue;
         if (phase == PHASE_STEADY || phase == PHASE_COMPARING) /* else the choice may be made */
             note_position(whole->database, member->written);
-        whole->database->is_read_only = text_starts_with(member->position, "standby");
+        if (member->position[0] != '\0') /* A step may follow a report that has no position. */
+            whole->database->is_read_only = text_starts_with(member->position, "standby");
     }
 }
 
