@@ -27,4 +27,6 @@
 ./whole --servers 3 --scenario role_lease --seeds $((100 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A finding about one service must not change the fitness of an untied one on some controllers only.
 ./whole --servers 3 --seed 1800100000078 || exit 1
+# A boot makes a member a good place again, and so condemns one on a failing node.
+./whole --servers 3 --seed 9230000257 || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16

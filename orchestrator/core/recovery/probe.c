@@ -537,6 +537,10 @@ void probe_note_boot(struct core *core, int32_t node, struct effects *effects)
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node) {
         ledger_note_boot(core, i);
+        /* SAME: its last run is forgotten, so members on failing nodes may be condemned again. */
+        if (core->rules >= RULES_PLANNER && core->critical_nodes > 0 &&
+            core_is_gathered(core, NULL, NULL))
+            verdict_refresh_member(core, i, effects);
         if (core->rules >= RULES_PLANNER) /* No instance of an earlier definition is left. */
             trust_monitor(core, i, effects);
         if (!findings_matter(core, core_service(core, core_member(core, i)->service)))

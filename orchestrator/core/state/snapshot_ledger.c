@@ -9,7 +9,9 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
                    instance.booted_ms != 0 || instance.restarted_ms != 0 ||
                    instance.failed_halts > 0 || instance.is_halted || instance.was_launched ||
                    instance.is_declared || instance.failed_ms != 0 || instance.doubted_ms != 0 ||
-                   instance.owes_halt || instance.is_refuge;
+                   instance.owes_halt || instance.is_refuge || instance.is_restart_failed ||
+                   instance.is_restart_lost || instance.is_starting ||
+                   instance.has_answered_wrongly;
     visit_bool(v, &has_worked);
     visit_bool(v, &has_any);
     if (v->mode == VISIT_READ)
