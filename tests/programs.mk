@@ -352,6 +352,7 @@ test_gateway_rule_SOURCES += tests/pair/test_lineage.c tests/pair/test_core_data
 test_gateway_rule_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=now_mono_ms,--wrap=timer_start,--wrap=link_send \
 	-Wl,--wrap=cluster_talk,--wrap=engine_receive \
 	-Wl,--wrap=peers_send_orders,--wrap=engine_members,--wrap=engine_status,--wrap=engine_fresh_since \
+	-Wl,--wrap=engine_leader \
 	-Wl,--wrap=engine_read_ahead,--wrap=engine_yield,--wrap=engine_go_alone,--wrap=engine_set_weight
 test_grid_SOURCES = tests/unit/test_grid.c
 test_heartbeat_SOURCES = tests/unit/test_heartbeat.c tests/ctl/stage_policy.c

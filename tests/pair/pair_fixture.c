@@ -12,6 +12,7 @@ WRAPPED(peers_send_orders);
 WRAPPED(engine_members);
 WRAPPED(engine_status);
 WRAPPED(engine_fresh_since);
+WRAPPED(engine_leader);
 WRAPPED(engine_read_ahead);
 WRAPPED(engine_yield);
 WRAPPED(engine_go_alone);
@@ -63,6 +64,12 @@ int64_t __wrap_engine_fresh_since(const struct engine *engine)
 {
     (void)engine;
     return world.fresh_since_ms;
+}
+
+uint32_t __wrap_engine_leader(const struct engine *engine)
+{
+    (void)engine;
+    return world.status.leader;
 }
 
 bool __wrap_engine_read_ahead(const struct engine *engine, uint64_t index, engine_entry_cb *cb,
