@@ -95,7 +95,8 @@ static int ask(struct link_probe *probe, size_t i, const char *address)
                                       .data = probe};
     if (!neighbour_parse_address(address, &question->address))
         return ERR_NOT_FOUND;
-    int err = (i == GATEWAY ? segment_find_gateway : segment_find)(&question->address, &segment);
+    int err = i == GATEWAY ? segment_find_gateway(&question->address, &segment)
+                           : segment_find(&question->address, &segment);
     if (err != ERR_OK)
         return err;
     if ((i < FIRST_VIP && segment.has_address) ||
