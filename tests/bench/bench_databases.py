@@ -65,7 +65,8 @@ class WithEphor(EphorMachines):
         """As ephorctl setup writes it, but without limits on the number of moves."""
         service, replication = fencing_settings(server.port, server.synchronous)
         return f"""nodes : {{ {" ".join(f'n{n} : {{ address = "10.77.0.1{n}"; }};' for n in NODES)} }};
-            checks : {{ postgres : {{ type = "postgres"; database = "ephor_check"; interval = "3s"; timeout = "3s"; }}; }};
+            checks : {{ postgres : {{ type = "postgres"; database = "ephor_check";
+                                      interval = "3s"; timeout = "3s"; }}; }};
             vips : {{ web : {{ address = "10.77.0.100"; interface = "eth0"; }}; }};
             services : {{ web : {{
                 members = ( {", ".join(f'{{ node = "n{n}"; }}' for n in NODES)} );

@@ -169,7 +169,8 @@ def a_member_starts_although_a_lower_limit_awaits_its_restart(m):
     m.run(2, "demote")
     m.run(2, "promote")
     for n in 1, 2:
-        claim(re.findall(r"max_connections = (.*)", m.read(n, "data/pg/postgresql.auto.conf")) == ["'12'"], "it is undone")
+        limits = re.findall(r"max_connections = (.*)", m.read(n, "data/pg/postgresql.auto.conf"))
+        claim(limits == ["'12'"], "it is undone")
 
 
 def begin_archive(m):
@@ -353,7 +354,8 @@ def copies_follow_their_slots_in_any_order_and_by_their_purpose(m):
     maintain(m, 2)
     m.wait_for_position(2, "state=broken it lacks the logical slot changes")
     m.rejoin(1, 2)
-    claim(m.ask(2, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'") == ["pgoutput"], "it is the old")
+    plugins = m.ask(2, "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'")
+    claim(plugins == ["pgoutput"], "it is the old")
 
 
 @case
