@@ -312,8 +312,10 @@ static void apply_entry(struct replay *r, uint64_t index, uint64_t term, Ephor__
     translate(r, message);
     Ephor__Fact entry = *message;
     bool has_steps = entry.body_case == EPHOR__FACT__BODY_STEPS;
+    /* Steps that another entry has overtaken were not taken, and the leader logs new ones. */
+    bool has_planned = has_steps && entry.steps->index >= r->made.core->directed_index;
     /* This look also tells when the leader will plan next, so it is never skipped. */
-    r->other.plans_itself = !awaits_steps(r) || has_steps;
+    r->other.plans_itself = !awaits_steps(r) || has_planned;
     if (has_steps || (r->policy != NULL && entry.body_case == EPHOR__FACT__BODY_POLICY)) {
         entry.body_case = EPHOR__FACT__BODY_TICK;
         entry.tick = &tick;
@@ -420,7 +422,8 @@ int replay_apply(struct replay *r, uint64_t index, uint64_t term, const void *by
 
 void replay_end(struct replay *r)
 {
-    if (r->has_begun)
+    /* If the log ends just before the leader's steps, what follows has nothing to compare with. */
+    if (r->has_begun && !awaits_steps(r))
         pass_time(r, r->at_ms + AFTERWARDS_MS);
     decision_diff_advance(&r->comparison, NEVER_MS);
 }

@@ -46,11 +46,16 @@ def another_configuration_on_the_log_of_this_one(lab):
     lab.client_reaches("n2")
     lab.in_journal("service web: is active on n2")
 
-    told = [f"{line['object']}: {line['text']}" for line in lab.journal()
-            if line["event"] in ("decision", "hold")]
+    def told():
+        return [f"{line['object']}: {line['text']}" for line in lab.journal()
+                if line["event"] in ("decision", "hold")]
+
     for args in ((), ("--config", lab.path("ephor.conf"))):
+        # The broken member is tried again and again, so the journal grows during a replay.
+        earlier = told()
         decisions, summary = replay(lab, *args, differs=False)
-        claim([text for _, text in decisions] == told, f"replayed: {decisions}, told: {told}")
+        texts, later = [text for _, text in decisions], told()
+        claim(len(texts) >= len(earlier) and texts == later[:len(texts)], f"replayed: {decisions}, told: {later}")
         claim(summary["strange_entry"] is None and summary["other_checks"] == [], f"{summary}")
         claim(summary["moves"] == [2, 2] and summary["restarts"][0] >= 2, f"{summary}")
 

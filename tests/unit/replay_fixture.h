@@ -112,6 +112,7 @@ struct recorder {
     uint64_t count;
     int64_t at_ms;
     uint32_t author; /* of what is recorded; 0: nobody's */
+    uint32_t rules;  /* with which the log begins; 0: the oldest */
     uint64_t sequence;
     struct order order; /* the first that is owed */
     bool is_due_now;
@@ -215,6 +216,7 @@ static inline bool record_policy(struct recorder *r, const Ephor__Policy *policy
     adopted.policy.data = malloc(adopted.policy.len + 1);
     ephor__policy__pack(policy, adopted.policy.data);
     adopted.digest = digest;
+    adopted.rules = r->rules;
     fact.body_case = EPHOR__FACT__BODY_POLICY;
     fact.policy = &adopted;
     record(r, &fact);

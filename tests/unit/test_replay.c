@@ -296,6 +296,68 @@ TEST(test_what_was_sent_again)
     SAYS_NOT("- ");
 }
 
+/* Time passes until steps are due, which are not logged. The caller frees them. */
+static struct plan_draft *record_until_steps(void)
+{
+    struct plan_draft *draft = NULL;
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Tick tick = EPHOR__TICK__INIT;
+    fact.body_case = EPHOR__FACT__BODY_TICK;
+    fact.tick = &tick;
+    for (int i = 0; i < 10 && draft == NULL; i++) {
+        recorder.at_ms = core_next_deadline(recorder.live.core);
+        record_entry(&recorder, &fact);
+        draft = plan_facts_draft(recorder.live.core);
+    }
+    ck_assert_ptr_nonnull(draft);
+    return draft;
+}
+
+TEST(test_a_log_that_ends_before_its_steps_has_no_difference)
+{
+    recorder.rules = core_rules_max;
+    record_opening(&recorder, &scene);
+    record_opinion(&recorder, "web/n1/http", STATE_CRITICAL);
+    free(record_until_steps());
+    run(&changed.policy);
+    SAYS_NOT("+ ");
+    SAYS_NOT("- ");
+}
+
+static uint64_t first_order(const struct core *core)
+{
+    recorder.is_due_now = false;
+    core_orders(core, recorder_on_order, &recorder);
+    ck_assert(recorder.is_due_now);
+    return recorder.order.id;
+}
+
+/* An order with another number would be simulated, instead of ending as it did in the log. */
+TEST(test_overtaken_steps_leave_the_orders_equal)
+{
+    scene.service.restart_tries = changed.service.restart_tries = 2;
+    recorder.rules = core_rules_max;
+    record_opening(&recorder, &scene);
+    record_opinion(&recorder, "web/n1/http", STATE_CRITICAL);
+    record_time(&recorder, 100);
+    struct plan_draft *draft = record_until_steps();
+    Ephor__Fact fact = EPHOR__FACT__INIT;
+    Ephor__Leader leader = EPHOR__LEADER__INIT;
+    leader.controller = 1;
+    leader.name = "c1";
+    fact.body_case = EPHOR__FACT__BODY_LEADER;
+    fact.leader = &leader;
+    record_entry(&recorder, &fact);
+    fact.body_case = EPHOR__FACT__BODY_STEPS;
+    fact.steps = &draft->message;
+    record(&recorder, &fact);
+    free(draft);
+    run(&changed.policy);
+    SAYS("try 2 of 2");
+    SAYS_NOT("+ ");
+    ck_assert_uint_eq(first_order(replay.other.core), first_order(recorder.live.core));
+}
+
 TEST(test_garbage_and_newer_rules)
 {
     record_opening(&recorder, &scene);
