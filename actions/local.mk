@@ -7,7 +7,7 @@ SHELL_PARTS = actions/scripts/memory.sh actions/scripts/lists.sh actions/scripts
 	actions/scripts/addresses.sh actions/scripts/guard.sh actions/scripts/neighbours.sh actions/scripts/hold.sh \
 	actions/scripts/renew.sh actions/scripts/lease.sh actions/scripts/agent.sh actions/scripts/order.sh \
 	actions/scripts/bgp.sh actions/scripts/ready.sh actions/scripts/check.sh actions/scripts/roll.sh \
-	actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/expiry.sh \
+	actions/scripts/links.sh actions/scripts/start.sh actions/scripts/watch.sh actions/scripts/ports.sh actions/scripts/expiry.sh \
 	actions/scripts/nat.sh actions/scripts/host_figures.sh actions/scripts/host.sh actions/scripts/limit.sh
 EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 
@@ -18,7 +18,7 @@ C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
 actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
-	  for p in "lease memory lists leader addresses guard nat neighbours ports expiry hold renew lease" \
+	  for p in "lease memory lists leader addresses guard nat neighbours links ports expiry hold renew lease" \
 	    "order memory limit agent role order" \
 	    "ready memory limit agent bgp ready" "roll memory roll" \
 	    "check memory limit agent host_figures host check" "start start" "watch memory watch"; do \

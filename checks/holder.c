@@ -251,6 +251,12 @@ static void on_timer(void *data)
 {
     struct holder_run *holder = data;
     bool is_over = now_mono_ms() >= holder->deadline_ms, waits = false;
+    struct segment segment;
+    if (holder->count == 0 && segment_find(&holder->question.address, &segment) == ERR_OK &&
+        segment.has_address) { /* This machine has acquired it meanwhile. */
+        on_answer(holder, segment.mac);
+        return;
+    }
     if (holder->count == 0 && !is_over) { /* lost, or whoever has it ignores questions of nobody */
         holder->question.names_us = waits = true;
         check_trace(holder->run, "no answer yet; asking again");

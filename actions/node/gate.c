@@ -2,6 +2,7 @@
 #include "actions/node/system.h"
 
 #include "actions/node/holder_ports.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 
 #include <stdio.h>
@@ -102,8 +103,12 @@ void gate_judge_leases(struct system *system)
     if (system->gate.path == NULL)
         return;
     refresh(system);
-    FOR_EACH_LEASE (&system->holder, lease)
-        lease->is_forbidden = !allows(system, lease->word);
+    FOR_EACH_LEASE (&system->holder, lease) {
+        char anywhere[HOLDER_WORD_SIZE];
+        text_format(anywhere, sizeof(anywhere), "%.*s@" INTERFACE_AUTO,
+                    (int)strcspn(lease->word, "@"), lease->word);
+        lease->is_forbidden = !allows(system, lease->word) && !allows(system, anywhere);
+    }
 }
 
 static void judge_port(const struct system *system, struct port_group *group, uint16_t port)

@@ -26,7 +26,7 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 	actions/node/guard_sets.c actions/node/nft_sets.c actions/node/nft_sets.h actions/node/watch.c \
 	actions/node/role_files.c actions/node/role_leases.c actions/node/role_ports.c actions/node/role_stop.c \
 	actions/node/role_watchdog.c actions/node/roles.h actions/node/warden.c \
-	actions/node/cutover.c actions/node/stale_flows.c actions/node/system.h orchestrator/sys/now.c
+	actions/node/links.c actions/node/routes.c actions/node/cutover.c actions/node/stale_flows.c actions/node/system.h orchestrator/sys/now.c
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 

@@ -152,7 +152,11 @@ static void read_lines(struct program *program)
     while (!holder->is_ended &&
            (end = memchr(line, '\n', input->size - (size_t)(line - input->data))) != NULL) {
         *end = '\0';
-        finish(program, holder_read_line(holder, line, now_mono_ms()));
+        if (text_starts_with(line, "links "))
+            links_ask(&program->system, line + strlen("links "));
+        else
+            finish(program, holder_read_line(holder, line, now_mono_ms()));
+        links_report(&program->system, now_mono_ms(), &program->output);
         line = end + 1;
     }
     buf_consume(input, (size_t)(line - input->data));
@@ -224,8 +228,10 @@ static bool run_once(struct program *program)
     if (system->watch.swept_generation != system->watch.generation)
         role_delete_stale_table(system);
     system->watch.swept_generation = system->watch.generation;
-    if (fds[FD_EVENTS].revents != 0)
+    if (fds[FD_EVENTS].revents != 0) {
         watch_read_events(system, now_mono_ms());
+        system->asked_links.due_ms = 0;
+    }
     if (fds[FD_INPUT].revents != 0 && program->has_channel)
         read_lines(program);
     if (fds[FD_WATCH].revents != 0)
@@ -383,6 +389,7 @@ static int run(int (*work)(struct program *program), bool uses_gate)
     buf_close(&program.system.flows.keys);
     buf_close(&program.system.nat.known);
     buf_close(&program.system.gate.words);
+    buf_close(&program.system.asked_links.told);
     buf_close(&program.input);
     buf_close(&program.output);
     free(holder->ports);

@@ -79,24 +79,6 @@ static int on_route(const struct nlmsghdr *message, void *data)
     return ++search->count < ROUTES_MAX ? MNL_CB_OK : MNL_CB_STOP;
 }
 
-/* It has a socket of its own, because only closing that ends a list early. */
-static void list_routes(bool is_v6, mnl_cb_t on_entry, void *search)
-{
-    struct netlink netlink;
-    int on = 1;
-    if (netlink_open(&netlink, NETLINK_ROUTE) != 0)
-        return;
-    mnl_socket_setsockopt(netlink.socket, NETLINK_GET_STRICT_CHK, &on, sizeof(on));
-    struct nlmsghdr *request = mnl_nlmsg_put_header(netlink_next(&netlink, LINE_SIZE));
-    struct rtmsg *route = mnl_nlmsg_put_extra_header(request, sizeof(*route));
-    request->nlmsg_type = RTM_GETROUTE;
-    request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-    route->rtm_family = is_v6 ? AF_INET6 : AF_INET;
-    route->rtm_table = RT_TABLE_MAIN;
-    netlink_list(&netlink, on_entry, search);
-    netlink_close(&netlink);
-}
-
 struct network_search {
     uint32_t address, index;
     int count;
@@ -122,7 +104,7 @@ bool neighbours_have_route(struct system *system, const struct node_address *add
 {
     struct network_search search = {.index = addresses_device_index(system, address->device)};
     memcpy(&search.address, address->bytes, sizeof(search.address));
-    list_routes(false, on_network, &search);
+    routes_list(false, 0, on_network, &search);
     return search.is_found;
 }
 
@@ -143,7 +125,7 @@ static void read_link(struct system *system, struct link_facts *link)
     text_format(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/forwarding", link->device);
     memory_read_line(AT_FDCWD, path, forwarding, sizeof(forwarding));
     link->forwards = forwarding[0] == '1';
-    list_routes(link->is_v6, on_route, &(struct route_search){.link = link});
+    routes_list(link->is_v6, 0, on_route, &(struct route_search){.link = link});
 }
 
 /* The oldest entry makes room for a new one. */

@@ -5,6 +5,7 @@
 
 #include "actions/node/holder.h"
 #include "actions/node/nft_sets.h"
+#include "orchestrator/base/lease_name.h"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -71,7 +72,14 @@ struct watch {
     uint32_t swept_generation; /* The session has looked for a stale table of roles in this one. */
 };
 
+struct asked_links { /* See links.c. */
+    char devices[LINKS_LINE_SIZE];
+    struct buf told;
+    int64_t due_ms;
+};
+
 struct system {
+    struct asked_links asked_links;
     struct holder holder;
     struct netlink routes, filter;
     struct netlink queries; /* It reads the ruleset while `filter` collects a transaction. */
@@ -99,6 +107,14 @@ struct system {
         struct stat about; /* of the file when it was last looked at */
     } gate;
 };
+
+/* ---- links.c, which answers the line "links" without the holder */
+void links_ask(struct system *system, const char *devices);
+void links_report(struct system *system, int64_t now_ms, struct buf *output); /* if it is news */
+
+/* ---- routes.c lists the main table. Recent kernels filter it by the protocol, unless that is 0.
+ */
+void routes_list(bool is_v6, uint8_t protocol, mnl_cb_t on_entry, void *data);
 
 /* ---- memory.c: the files in /run/ephor, which lease.sh and order.sh use too. */
 bool memory_open(struct system *system);

@@ -164,7 +164,7 @@ gate_read_once() {
 }
 allowed_address() { # ADDRESS INTERFACE
     gate_read_once
-    case $1$2 in *[@$gate_blank]*) ;; *) case $gate_addresses in *" $1@$2 "*) return 0 ;; esac ;; esac
+    case $1$2 in *[@$gate_blank]*) ;; *) case $gate_addresses in *" $1@$2 "* | *" $1@auto "*) return 0 ;; esac ;; esac
     gate_explain address "$1" "$2"
 }
 allowed_command() { # WORD...
@@ -199,6 +199,7 @@ ephor-lease-1)
     @addresses.sh@
     @guard.sh@
     @neighbours.sh@
+    @links.sh@
     @ports.sh@
     @nat.sh@
     @expiry.sh@

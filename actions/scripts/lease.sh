@@ -7,7 +7,7 @@
 #   leader.sh      epochs, clusters and the lock   hold.sh        the steps of a "hold" line
 #   addresses.sh   ip                              renew.sh       short leases
 #   ports.sh       ports that follow a lease       expiry.sh      deleting what has expired
-#   nat.sh         the guard of DNAT
+#   nat.sh         the guard of DNAT               links.sh       carriers and networks
 #
 # THE PROTOCOL, which ephor-node speaks too. NAME is ADDRESS@DEVICE. UPTIME, UNTIL, DATE and CAP are centiseconds of
 # the node's /proc/uptime, and BOOT is its boot_id. Values are checked by patterns and never evaluated. A line has at
@@ -21,6 +21,8 @@
 #     -> ready UPTIME BOOT EPOCH nft|- ephor-node [WHY...]   ephor-node has replaced this loop. It knows "repeat".
 #   clock
 #     -> clock UPTIME BOOT EPOCH
+#   links DEVICE...             The word "auto" stands for all devices that have a network. Earlier versions refuse it.
+#     -> links DEVICE,up|down,MAC[,NETWORK/LENGTH]... ...   The node repeats this when it changes. "up": it has a carrier.
 #
 # The leader sends:
 #   hold SEQ EPOCH BOOT UNTIL CAP WORD...
@@ -190,6 +192,7 @@ while read -r verb argument rest; do
     case $verb in
     hold | repeat) handle_hold ;;
     ports) port_words=${argument:+$argument $rest} has_port_rules='' ;;
+    links) asked_links="$argument $rest" told_links='' ;;
     announce) handle_announce "$argument" $rest ;;
     clock)
         check_freeze
@@ -216,5 +219,6 @@ while read -r verb argument rest; do
     resident) [ -n "$resident" ] || [ -z "$nft" ] || [ -z "$controller" ] || resident_start ;;
     *) say "error unknown line" ;;
     esac
+    report_links
 done
 exit 0

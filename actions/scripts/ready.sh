@@ -54,7 +54,7 @@ can_use_device() { # DEV
     why="there is no ip command (install iproute2)"
     [ -n "$ip" ] || return 1
     why="there is no interface $1"
-    $ip link show dev "$1" >/dev/null 2>&1 || return 1
+    [ "$1" = auto ] || $ip link show dev "$1" >/dev/null 2>&1 || return 1 # The controller judges "auto".
     # This request changes nothing, but the kernel checks the same privilege as for an address.
     case $($ip link set dev lo 2>&1) in *"not permitted"*)
         why="$(id -un) may not change addresses: set ssh.sudo = true, or see ephor-gate(8) for sudo with the gate"
@@ -350,7 +350,7 @@ while read -r verb a b; do
     address)
         idle=''
         [ -n "$reason" ] || can_hold "$a" "$b" || reason=$why
-        ! is_sample "$a" "$b" || names="$names $a@$b"
+        [ "$b" = auto ] || ! is_sample "$a" "$b" || names="$names $a@$b"
         case $a@$b in 127.*) ;; *@lo) routed="$routed $a" ;; esac
         ;;
     command)

@@ -9,6 +9,7 @@
 #include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/login_test.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/positions.h"
@@ -86,6 +87,8 @@ static void on_adopted(struct actor *actor, const Ephor__Adopted *adopted, int f
     positions_adopt(actor, former);
     lease_ports_adopt(actor, is_graft);
     nodes_adopt_duties(actor);
+    for (struct actor_node *node = actor->nodes; node != NULL && !is_graft; node = node->next)
+        node_links_ask(node);
     remote_checks_adopt(actor);
     delegation_send(actor, !is_graft);
 }

@@ -5,6 +5,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/now.h"
@@ -21,9 +22,10 @@ static int64_t again_ms(const struct pending_order *pending)
 
 void announce_now(struct actor_node *node, struct pending_order *pending)
 {
-    char line[CHANNEL_LINE_MAX];
+    char line[CHANNEL_LINE_MAX], name[LEASE_NAME_SIZE];
     int64_t pause_ms = again_ms(pending);
-    text_format(line, sizeof(line), "announce %s", pending->address);
+    text_format(line, sizeof(line), "announce %s",
+                node_links_resolve(node, pending->address, name));
     channel_send(node->lease, line);
     pending->announce_ms = pause_ms > 0 ? now_mono_ms() + pause_ms : 0;
     pending->announced++;
@@ -46,6 +48,13 @@ void announce_again(const struct actor *actor)
 {
     for (struct pending_order *pending = actor->pending; pending != NULL; pending = pending->next)
         begin_anew(pending);
+}
+
+void announce_changed_link(const struct actor_node *node)
+{
+    FOR_EACH_ORDER (node, pending)
+        if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD))
+            begin_anew(pending);
 }
 
 void announce_returned(const struct actor_node *node)

@@ -1,6 +1,7 @@
 #include "orchestrator/actor/lease_ports.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/contract.h"
@@ -156,10 +157,12 @@ void lease_ports_note_new_channel(struct actor_node *node)
             node->ports.list[i].state = PORTS_UNCONFIRMED;
 }
 
-static void add_word(struct buf *line, const struct vip_ports *entry)
+static void add_word(const struct actor_node *node, struct buf *line, const struct vip_ports *entry)
 {
+    char name[LEASE_NAME_SIZE];
     const Ephor__VipPorts *ports = entry->vip->ports;
-    buf_format(line, " %s/%u/%u/", entry->name, ports->probe, ports->probe_target);
+    buf_format(line, " %s/%u/%u/", node_links_resolve(node, entry->name, name), ports->probe,
+               ports->probe_target);
     for (size_t i = 0; i < ports->n_guarded; i++)
         buf_format(line, "%s%u", i == 0 ? "" : ",", ports->guarded[i]);
     buf_text(line, "/");
@@ -179,7 +182,7 @@ void lease_ports_send(struct actor_node *node)
     buf_text(&line, "ports");
     for (size_t i = 0; i < node->ports.count; i++)
         if (node->ports.list[i].state != PORTS_IMPOSSIBLE)
-            add_word(&line, &node->ports.list[i]);
+            add_word(node, &line, &node->ports.list[i]);
     node->ports.is_due = !channel_send(node->lease, buf_string(&line));
     node->ports.sent_ms = node->short_leases.busy_ms = now_mono_ms();
     buf_close(&line);
@@ -188,7 +191,7 @@ void lease_ports_send(struct actor_node *node)
 static struct vip_ports *find_entry(const struct actor_node *node, const char *name)
 {
     for (size_t i = 0; i < node->ports.count; i++)
-        if (strcmp(node->ports.list[i].name, name) == 0)
+        if (node_links_compare(node->ports.list[i].name, name) == 0)
             return &node->ports.list[i];
     return NULL;
 }

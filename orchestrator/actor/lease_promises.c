@@ -1,6 +1,7 @@
 #include "orchestrator/actor/lease_promises.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/sys/now.h"
@@ -103,8 +104,10 @@ void promises_add_promised(const struct line_peers *peers, struct buf *line)
 {
     FOR_EACH_ORDER (peers->nodes[0], pending) {
         int holder = is_partnered_hold(pending) ? number_of(peers, pending->node) : 0;
+        char name[LEASE_NAME_SIZE];
         if (holder > 0)
-            buf_format(line, " %%%s/%d", pending->address, holder);
+            buf_format(line, " %%%s/%d",
+                       node_links_resolve(peers->nodes[holder], pending->address, name), holder);
     }
 }
 

@@ -6,10 +6,12 @@
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/providers/providers.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/core.h"
@@ -31,10 +33,15 @@ static int by_text(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+static int by_name(const void *name, const void *reported)
+{
+    return node_links_compare(name, *(const char *const *)reported);
+}
+
 static bool node_holds(const struct actor_node *node, const char *address)
 {
     return node->held_count > 0 &&
-           bsearch(&address, node->held, node->held_count, sizeof(char *), by_text) != NULL;
+           bsearch(address, node->held, node->held_count, sizeof(char *), by_name) != NULL;
 }
 
 static void keep_held(struct actor_node *node, const char *words)
@@ -174,7 +181,7 @@ static void refuse_holds(struct actor_node *node, const char *address, Ephor__Re
          pending = pending->next)
         if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) && pending->acquire &&
             !pending->is_held && is_news(pending, result) &&
-            (address == NULL || strcmp(pending->address, address) == 0))
+            (address == NULL || node_links_compare(pending->address, address) == 0))
             outbox_outcome(actor, pending, result, text);
 }
 
@@ -326,7 +333,7 @@ static void refuse_releases(struct actor_node *node, uint64_t seq, const char *a
 {
     FOR_EACH_ORDER (node, pending) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE) ||
-            strcmp(pending->address, address) != 0)
+            node_links_compare(pending->address, address) != 0)
             continue;
         pending->foreign_seq = seq;
         if (!pending->is_reported && actor_may_act(node->actor))
@@ -370,7 +377,7 @@ static void read_cutover(struct actor_node *node, char *rest)
     char *text, *address = read_reason(rest, &text);
     FOR_EACH_ORDER (node, pending) {
         if (address == NULL || pending->kind != EPHOR__ORDER_KIND__CUTOVER ||
-            strcmp(pending->address, address) != 0 || pending->first_seq == 0 ||
+            node_links_compare(pending->address, address) != 0 || pending->first_seq == 0 ||
             seq < pending->first_seq)
             continue;
         pending->foreign_seq = seq;
@@ -400,14 +407,18 @@ static void read_unable(struct actor_node *node, char *rest)
         text = advice;
     }
     const char *device = address == NULL ? NULL : strchr(address, '@');
-    if (device != NULL && strcmp(text, "Cannot find device") == 0) { /* ephor-node omits which. */
+    if (device != NULL && lease_follows_route(device + 1)) {
+        node_links_explain(node, address, advice);
+        text = advice;
+    } else if (device != NULL &&
+               strcmp(text, "Cannot find device") == 0) { /* ephor-node omits which. */
         text_format(advice, sizeof(advice), "Cannot find device \"%s\"", device + 1);
         text = advice;
     }
     for (struct pending_order *pending = node->actor->pending; address != NULL && pending != NULL;
          pending = pending->next) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) ||
-            strcmp(pending->address, address) != 0)
+            node_links_compare(pending->address, address) != 0)
             continue;
         pending->unable_ms = now_mono_ms();
         if (pending->unable_ms - pending->since_ms > UNABLE_MS)
@@ -438,7 +449,7 @@ static void read_contested(struct actor_node *node, char *rest)
     text_format(text, sizeof(text), "%.20s answers for it, too; remove it from that machine", mac);
     FOR_EACH_ORDER (node, pending) {
         if (!pending_is_for_node(pending, node, EPHOR__ORDER_KIND__HOLD) || !pending->is_held ||
-            strcmp(pending->address, rest) != 0 || !actor_may_act(node->actor))
+            node_links_compare(pending->address, rest) != 0 || !actor_may_act(node->actor))
             continue;
         outbox_outcome(node->actor, pending, EPHOR__RESULT__RESULT_DONE, text);
         pending->announced = 0; /* for those who believe the other one */
@@ -465,8 +476,8 @@ static void read_error(struct actor_node *node, const char *text)
 
 static void read_unknown(struct actor_node *node)
 {
-    if (!lease_ports_note_unknown_line(node)) /* Then it was the line that names the cluster. */
-        node_has_old_gate(node);
+    if (!node_links_note_unknown_line(node) && !lease_ports_note_unknown_line(node))
+        node_has_old_gate(node); /* It was the line that names the cluster. */
 }
 
 void lease_reply_parse(struct actor_node *node, const char *line)
@@ -518,6 +529,8 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         node_note_repair(node, copy + 9);
     else if (text_starts_with(copy, "guardless "))
         node_guardless(node, copy + 10);
+    else if (strcmp(copy, "links") == 0 || text_starts_with(copy, "links "))
+        node_links_read(node, copy + 5);
     else if (text_starts_with(copy, "ports "))
         lease_ports_read_reply(node, copy + 6);
     else if (strcmp(copy, "error unknown line") == 0)

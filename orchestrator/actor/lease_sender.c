@@ -14,6 +14,7 @@
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/monitor.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/log.h"
@@ -241,32 +242,32 @@ static bool may_acquire(const struct actor_node *node, const struct pending_orde
 static void hold_word(const struct actor_node *node, const struct pending_order *pending,
                       int64_t until_cs, char word[HOLD_WORD_SIZE])
 {
+    char name[LEASE_NAME_SIZE];
+    node_links_resolve(node, pending->address, name);
     if (pending_is_for_node(pending, node, EPHOR__ORDER_KIND__RELEASE)) {
         if (pending->dismisses && node->has_program)
-            text_format(word, HOLD_WORD_SIZE, " -%s !%s/dismiss", pending->address,
-                        pending->address);
+            text_format(word, HOLD_WORD_SIZE, " -%s !%s/dismiss", name, name);
         else
-            text_format(word, HOLD_WORD_SIZE, " -%s", pending->address);
+            text_format(word, HOLD_WORD_SIZE, " -%s", name);
         return;
     }
     if (pending->kind == EPHOR__ORDER_KIND__CUTOVER) {
-        text_format(word, HOLD_WORD_SIZE, " &%s/%s", pending->address,
-                    cutover_task_name(pending->task));
+        text_format(word, HOLD_WORD_SIZE, " &%s/%s", name, cutover_task_name(pending->task));
         return;
     }
     if (is_coming_to(pending, node)) {
-        text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, pending->address, until_cs);
+        text_format(word, HOLD_WORD_SIZE, " !%s/%" PRId64, name, until_cs);
         return;
     }
     bool acquires = pending->acquire && !pending->is_held && may_acquire(node, pending);
     bool probes = pending->probe || (node->actor->probes && !pending->is_marker);
     const char *probe = acquires && probes ? "?" : "";
     if (pending->guarded)
-        text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~',
-                    pending->address, until_cs);
+        text_format(word, HOLD_WORD_SIZE, " %s%c%s/%" PRId64, probe, acquires ? '^' : '~', name,
+                    until_cs);
     else
-        text_format(word, HOLD_WORD_SIZE, " %s%c%s%s", probe, acquires ? '+' : '=',
-                    pending->address, pending->is_kept ? "/keep" : "");
+        text_format(word, HOLD_WORD_SIZE, " %s%c%s%s", probe, acquires ? '+' : '=', name,
+                    pending->is_kept ? "/keep" : "");
 }
 
 /* What a line says of this node: first what is there already, so that to leave it out would take it
@@ -360,6 +361,8 @@ bool lease_sender_introduce(struct actor_node *node)
     node->has_old_gate = node->is_leaving = node->is_paused = false;
     node->claimed[0] = '\0'; /* or it says so again */
     introduce_cluster(node);
+    node->links.support = LINKS_UNASKED;
+    node_links_ask(node);
     text_format(line, sizeof(line), "serve %s %" PRId64, actor->name, actor->session);
     return channel_send(node->lease, line);
 }

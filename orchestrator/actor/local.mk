@@ -39,6 +39,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/node.c \
 	orchestrator/actor/node.h \
 	orchestrator/actor/node_clocks.c \
+	orchestrator/actor/node_links.c orchestrator/actor/node_links.h \
 	orchestrator/actor/node_logins.c \
 	orchestrator/actor/node_reach.c \
 	orchestrator/actor/node_repairs.c \

@@ -13,6 +13,7 @@
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
 #include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"
@@ -149,6 +150,7 @@ static void free_node(struct actor_node *node)
     outbox_drop_reach(node);
     promises_forget_node(node);
     lease_ports_close(node);
+    node_links_close(node);
     timer_free(node->retry);
     timer_free(node->beat);
     free(node->held);

@@ -83,6 +83,12 @@ struct node_fresh { /* See fresh_logins.h. */
     char error[TEXT_SIZE + 40]; /* of the last test; "": It has succeeded. */
 };
 
+struct node_links {                                                         /* See node_links.h. */
+    enum { LINKS_UNASKED, LINKS_ASKED, LINKS_TOLD, LINKS_REFUSED } support; /* on this channel */
+    struct node_link *rows;
+    size_t count;
+};
+
 enum node_phase {
     NODE_WAITING,
     NODE_CONNECTING,
@@ -162,6 +168,7 @@ struct actor_node {
     struct short_leases short_leases;
     struct node_promises promises;
     struct node_fresh fresh;
+    struct node_links links;
     struct node_ports { /* See lease_ports.h. */
         struct vip_ports *list;
         size_t count;
@@ -251,6 +258,7 @@ void nodes_list_repairable(const struct actor *actor, Ephor__LeadHeard *heard);
 /* ---- node_reach.c */
 void node_report_reach(struct actor_node *node, bool reachable, const char *text);
 void node_report_up(struct actor_node *node);
+void node_report_news(struct actor_node *node); /* A node that answers is reported again. */
 void node_frozen(struct actor_node *node, const char *text);  /* "": not any more */
 void node_claimed(struct actor_node *node, const char *text); /* "": it has no other cluster */
 void node_note_leaving(struct actor_node *node, bool is_leaving);

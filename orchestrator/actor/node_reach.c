@@ -171,6 +171,14 @@ void node_report_up(struct actor_node *node)
     node_report_reach(node, true, text);
 }
 
+void node_report_news(struct actor_node *node)
+{
+    if (node->phase < NODE_WARM)
+        return; /* It is reported with the first answer. */
+    node->told = REACH_UNTOLD;
+    node_report_up(node);
+}
+
 /* Why nothing is done there has changed. */
 static void take_reason(struct actor_node *node, char reason[TEXT_SIZE], const char *text)
 {
@@ -179,10 +187,7 @@ static void take_reason(struct actor_node *node, char reason[TEXT_SIZE], const c
     if (strcmp(reason, words) == 0)
         return;
     memcpy(reason, words, sizeof(words));
-    if (node->phase < NODE_WARM)
-        return; /* it is told with the first answer */
-    node->told = REACH_UNTOLD;
-    node_report_up(node);
+    node_report_news(node);
 }
 
 void node_frozen(struct actor_node *node, const char *text)
@@ -205,10 +210,7 @@ void node_note_leaving(struct actor_node *node, bool is_leaving)
 void node_has_old_gate(struct actor_node *node)
 {
     node->has_old_gate = true;
-    if (node->phase < NODE_WARM)
-        return;
-    node->told = REACH_UNTOLD;
-    node_report_up(node);
+    node_report_news(node);
 }
 
 /* The advice is part of the node's reachability, so it makes no member unfit. */

@@ -4,6 +4,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
@@ -181,7 +182,9 @@ void outbox_reach(struct actor_node *node, bool reachable, const char *text)
         return;
     }
     outbox_drop_reach(node);
+    node_links_list_unlinked(node, &reach);
     add_report(node->actor, FACT_OF(REACH, reach, &reach));
+    free(reach.unlinked);
     node->reach_sequence = node->actor->sequence;
     node->reach_report = node->actor->last_report;
 }

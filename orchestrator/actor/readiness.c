@@ -10,6 +10,7 @@
 #include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/member_warnings.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/positions.h"
@@ -179,7 +180,8 @@ static bool ask_member(struct actor_node *node)
         has_provider |= policy->vips[i]->provider != NULL;
         struct lease_name name =
             lease_name_of(policy->vips[i]->address, policy->vips[i]->interface);
-        text_format(line, sizeof(line), "address %s %s", name.address, name.interface);
+        text_format(line, sizeof(line), "address %s %s", name.address,
+                    node_links_find(node, name.address, name.interface));
         fits = channel_send(node->inquiry.channel, line);
         if (fits && policy->vips[i]->role != NULL)
             fits = ask_command(node->inquiry.channel, policy->vips[i]->role->stop);
@@ -275,9 +277,24 @@ static void take_answer(struct actor_node *node, const char *why)
     go_on(node, next_member(node, node->inquiry.member + 1));
 }
 
+/* Returns what the controller knows against the member, or NULL. */
+static const char *find_own_problem(const struct actor_node *node, char text[TEXT_SIZE])
+{
+    const Ephor__Policy *policy = node->actor->policy;
+    uint32_t service = node->actor->findings[node->inquiry.member].service;
+    for (size_t i = 0; i < policy->n_vips; i++) {
+        const Ephor__Vip *vip = policy->vips[i];
+        if (vip->service == service && policy_sites_allow_vip(vip, policy->nodes[node->number]) &&
+            lease_follows_route(node_links_find(node, vip->address, vip->interface)))
+            return node_links_explain(node, vip->address, text);
+    }
+    return lease_ports_service_problem(node, service);
+}
+
 static void on_line(void *data, const char *line)
 {
     struct actor_node *node = data;
+    char text[TEXT_SIZE];
     if (node->inquiry.verify != NULL) /* no question is open on the channel */
         return;
     member_warning_read(node, line);
@@ -288,10 +305,9 @@ static void on_line(void *data, const char *line)
                                    positions_warning(node->actor, node->inquiry.member, warning));
         member_warning_conclude(node);
     }
-    const char *ports_problem =
-        lease_ports_service_problem(node, node->actor->findings[node->inquiry.member].service);
-    if (strcmp(line, "ready") == 0 && ports_problem != NULL) {
-        take_answer(node, ports_problem);
+    const char *problem = strcmp(line, "ready") == 0 ? find_own_problem(node, text) : NULL;
+    if (problem != NULL) {
+        take_answer(node, problem);
     } else if (strcmp(line, "ready") == 0) {
         node->inquiry.verify = verify_begin(node, node->inquiry.member);
         if (node->inquiry.verify == NULL)

@@ -9,6 +9,11 @@ bool lease_is_marker(const char *interface)
     return strcmp(interface, INTERFACE_NONE) == 0;
 }
 
+bool lease_follows_route(const char *interface)
+{
+    return strcmp(interface, INTERFACE_AUTO) == 0;
+}
+
 bool lease_is_watchdog(const char *path)
 {
     int64_t number;

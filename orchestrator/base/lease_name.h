@@ -13,7 +13,10 @@
 #include <stdbool.h>
 
 #define INTERFACE_NONE "none"
-#define ROLE_PREFIX "role/" /* The name of the service follows. */
+#define INTERFACE_AUTO "auto" /* Each node has the address on its interface in that network. */
+#define ROLE_PREFIX "role/"   /* The name of the service follows. */
+
+enum { LINKS_LINE_SIZE = 4096 }; /* This line of the lease protocol names all interfaces. */
 
 struct lease_name {
     char address[48]; /* These are the sizes of core/limits.h. */
@@ -26,6 +29,7 @@ static inline bool lease_is_role(const char *address)
 }
 
 bool lease_is_marker(const char *interface);
+bool lease_follows_route(const char *interface);
 bool lease_is_watchdog(const char *path);
 struct lease_name lease_name_of(const char *address, const char *interface);
 

@@ -142,7 +142,7 @@ void link_probe_start(struct link_probe *probe, const Ephor__LinkProbe *request)
     }
     timer_start(probe->end, request->wait_ms, 0);
     if (!ask_required(probe, GATEWAY, request->gateway) ||
-        (request->beacon.len == 0 && !ask_required(probe, PEER, request->peer)))
+        (request->peer[0] != '\0' && !ask_required(probe, PEER, request->peer)))
         return;
     for (size_t i = 0; i < request->n_vips && FIRST_VIP + i < QUESTIONS_MAX; i++)
         ask(probe, FIRST_VIP + probe->result.n_vips++, request->vips[i]);

@@ -48,4 +48,10 @@ void roster_revert(struct roster *roster);
 const Ephor__Membership *roster_at(const struct roster *roster, uint64_t index,
                                    uint64_t *membership_index);
 
+/* Returns the gateway that an operator has chosen, also while it is set aside; or "". */
+static inline char *roster_gateway(const Ephor__Membership *m)
+{
+    return m->gateway[0] != '\0' ? m->gateway : m->failed_gateway;
+}
+
 #endif

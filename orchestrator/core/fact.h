@@ -198,6 +198,8 @@ struct fact {
             uint8_t keeping;    /* enum keeping */
             bool is_own_host;   /* That controller runs on it. */
             bool is_leaving;    /* It is shutting down. */
+            const char *const *unlinked; /* See carrier_apply. */
+            uint32_t unlinked_count;
         } reach;
         struct {
             uint32_t controller;

@@ -17,6 +17,7 @@ CORE_SOURCES = \
 	orchestrator/core/step.c \
 	orchestrator/core/struct_group.h \
 	orchestrator/core/words.c orchestrator/core/words.h \
+	orchestrator/core/addresses/carrier.c orchestrator/core/addresses/carrier.h \
 	orchestrator/core/addresses/bgp.c orchestrator/core/addresses/bgp.h \
 	orchestrator/core/addresses/cutover.c orchestrator/core/addresses/cutover.h \
 	orchestrator/core/addresses/cutover_request.c \

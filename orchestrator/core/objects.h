@@ -372,6 +372,8 @@ struct member_more { /* More state, for members that have failed or were restart
     char warning[LINE_SIZE]; /* This flaw of its node may do no harm, so no rule reads it. */
     bool is_hint; /* The warning matters only while the member fails, which it may explain. */
     uint8_t bgp, bgp_use;             /* enum bgp_state, enum bgp_use */
+    bool lacks_carrier;               /* See carrier.h. */
+    int64_t carrier_ms;               /* when that has changed last */
     bool has_sole_copy, accepts_loss; /* See scores.h for these three. */
     uint32_t score;
 };

@@ -310,7 +310,7 @@ enum dependency_kind {
     X(53, PROVIDER, "provider", \
       "a planned move waits while a provider fails, and is undone if clients cannot follow it") \
     X(54, UNANNOUNCED, "unannounced", \
-      "a service leaves a node that does not announce its address by BGP") \
+      "a service leaves a node that has no carrier for its address, or does not announce it by BGP") \
     X(55, STOPPED, "stopped", \
       "a service that an operator has stopped stays so, with all that needs it, until a start") \
     X(56, REDEFINED, "redefined", \

@@ -351,6 +351,8 @@ bool fact_from_message(const Ephor__Fact *m, uint64_t index, uint64_t term, stru
         fact->reach.keeping = (uint32_t)m->reach->keeping <= KEEPING_UNSEEN
                                   ? (uint8_t)m->reach->keeping
                                   : KEEPING_UNTOLD;
+        fact->reach.unlinked = (const char *const *)m->reach->unlinked;
+        fact->reach.unlinked_count = (uint32_t)m->reach->n_unlinked;
         fact->reach.is_own_host = m->reach->own_host;
         fact->reach.guard =
             m->reach->guard <= EPHOR__GUARD__GUARD_NFT ? (uint8_t)m->reach->guard : GUARD_UNTOLD;

@@ -47,7 +47,8 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/observer/observer_state.h \
 	orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/beacon_rule.h \
 	orchestrator/quorum/pair/pair_beacons.c orchestrator/quorum/pair/pair_beacons.h \
-	orchestrator/quorum/pair/gateway_probes.c \
+	orchestrator/quorum/pair/gateway_test.c orchestrator/quorum/pair/gateway_test.h \
+	orchestrator/quorum/pair/give_way.c orchestrator/quorum/pair/give_way.h \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/gateway_rule.h \
 	orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair.h \
 	orchestrator/quorum/pair/pair_fence.c \

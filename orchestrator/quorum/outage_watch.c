@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/outage_watch.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/quorum.h"
 
@@ -17,6 +18,7 @@ enum {
 struct host_list {
     char *hosts[HOSTS_MAX];
     size_t count;
+    char partner[TEXT_SIZE]; /* Its beacons show its return; "": There are none. */
     char controllers[CONTROLLER_HOSTS_MAX][TEXT_SIZE];
 };
 
@@ -25,7 +27,7 @@ static void add_host(struct host_list *list, char *host)
     for (size_t i = 0; i < list->count; i++)
         if (strcmp(list->hosts[i], host) == 0)
             return;
-    if (list->count < HOSTS_MAX)
+    if (list->count < HOSTS_MAX && strcmp(list->partner, host) != 0)
         list->hosts[list->count++] = host;
 }
 
@@ -79,6 +81,13 @@ static bool has_outage(const struct quorum *q)
     return false;
 }
 
+static void find_partner(const struct quorum *q, char host[TEXT_SIZE])
+{
+    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
+    if (partner != NULL && pair_beacons_are_used(q))
+        text_split_port(partner->address, host, TEXT_SIZE, &(uint16_t){0});
+}
+
 void outage_watch_work(struct quorum *q)
 {
     const struct machine *machine = quorum_newest(q);
@@ -95,6 +104,7 @@ void outage_watch_work(struct quorum *q)
     if (now_ms - q->outage.seen_ms > LINGER_MS || machine->core == NULL) {
         q->outage.since_ms = 0;
     } else {
+        find_partner(q, list.partner);
         add_controllers(q, &list);
         add_nodes(machine, true, &list);
         add_nodes(machine, false, &list);
@@ -112,4 +122,14 @@ void outage_watch_on_returned(struct quorum *q, Ephor__Hosts *returned)
     for (size_t i = 0; i < returned->n_hosts && i < HOSTS_MAX && q->mesh != NULL; i++)
         mesh_hurry(q->mesh, returned->hosts[i]);
     link_send(q->actor.link, MESSAGE_OF(HOSTS_RETURNED, hosts_returned, returned), -1);
+}
+
+void outage_watch_on_beacon(struct quorum *q)
+{
+    char partner[TEXT_SIZE] = "", *host = partner;
+    Ephor__Hosts returned = EPHOR__HOSTS__INIT;
+    find_partner(q, partner);
+    returned.hosts = &host;
+    returned.n_hosts = 1;
+    outage_watch_on_returned(q, &returned);
 }

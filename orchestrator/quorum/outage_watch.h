@@ -11,5 +11,6 @@ struct quorum;
 
 void outage_watch_work(struct quorum *q); /* at each beat */
 void outage_watch_on_returned(struct quorum *q, Ephor__Hosts *returned);
+void outage_watch_on_beacon(struct quorum *q); /* the first one after a silence */
 
 #endif

@@ -114,9 +114,8 @@ Ephor__RollCluster *roll_work_describe_cluster(const struct quorum *q)
     fill_report(q, &report);
     report.cluster.tie_breaker_fails =
         report.cluster.has_tie_breaker &&
-        (report.cluster.tie_breaker_fences
-             ? q->pair.problem[0] != '\0'
-             : q->pair.warning[0] != '\0' && q->pair.is_gateway_silent);
+        (report.cluster.tie_breaker_fences ? q->pair.problem[0] != '\0'
+                                           : q->pair.warning[0] != '\0' && q->pair.silent_ms != 0);
     return message_copy(&report.cluster);
 }
 

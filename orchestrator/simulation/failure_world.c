@@ -1,7 +1,7 @@
 #include "orchestrator/simulation/failure_world.h"
 
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
@@ -129,7 +129,7 @@ static bool has_addresses(const struct failure_world *w, int32_t service)
         /* A holder keeps its address while it is granted again with a different lease. */
         bool is_held = vip->phase == VIP_HELD ||
                        (vip->phase == VIP_GRANTED && w->outcomes[service].track.was_up);
-        if (!is_held || vip_is_unpublished(vip) || bgp_vip_fault(core, vip) != NULL ||
+        if (!is_held || vip_is_unpublished(vip) || route_vip_fault(core, vip) != NULL ||
             !works(w, dependency_member_on(core, service, vip->holder)))
             return false;
         if (vip->granted_lease_ms > 0 && !failure_world_renews(w, vip))

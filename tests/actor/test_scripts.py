@@ -23,7 +23,7 @@ TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 NS = f"ephor-script-{os.getpid()}"
 STATE = "/run/ephor"
 PARTS = {"lease.sh": ["memory.sh", "lists.sh", "leader.sh", "addresses.sh", "guard.sh", "neighbours.sh", "ports.sh",
-                      "nat.sh", "expiry.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
+                      "nat.sh", "links.sh", "expiry.sh", "hold.sh", "renew.sh", "lease.sh"],  # as in actions/local.mk
          "order.sh": ["memory.sh", "limit.sh", "agent.sh", "role.sh", "order.sh"],
          "ready.sh": ["memory.sh", "limit.sh", "agent.sh", "bgp.sh", "ready.sh"],
          "check.sh": ["memory.sh", "limit.sh", "agent.sh", "host_figures.sh", "host.sh", "check.sh"]}

@@ -2,6 +2,7 @@
  * restarting it there. */
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/machine/repair_facts.h"
+#include "orchestrator/quorum/pair/give_way.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/core_fixture.h"
@@ -152,16 +153,20 @@ TEST(restarts_without_a_leader_enter_the_journal_and_the_budget)
     ck_assert_uint_eq(core_member_more(b.core, core_member(b.core, 0))->restarts.count, 2);
 }
 
-static const struct stalemate {
+/* The service is active on node 0. */
+static const struct standoff {
     bool gives_way;
     int32_t own, other;
     enum phase phase;
-    bool sees_failure, has_data, is_lost;
-} stalemates[] = {
+    bool sees_failure, has_data, is_lost, is_filtered, is_deaf, lacks_carrier;
+} standoffs[] = {
     {false, 1, 0, .phase = PHASE_STEADY},
+    {false, 0, 1, .phase = PHASE_STEADY},
     {true, 1, 0, .sees_failure = true},
     {true, 1, 0, .sees_failure = true, .has_data = true},
-    {false, 0, 1, .sees_failure = true},
+    {false, 1, 0, .sees_failure = true, .is_filtered = true},
+    {true, 0, 1, .sees_failure = true},
+    {false, 0, 1, .sees_failure = true, .has_data = true},
     {false, NONE, 0, .sees_failure = true},
     {false, 1, 0, .phase = PHASE_PREPARING},
     {true, 1, 0, .phase = PHASE_RELEASING},
@@ -170,14 +175,38 @@ static const struct stalemate {
     {false, 1, 0, .phase = PHASE_RELEASING, .has_data = true},
     {false, 1, 0, .phase = PHASE_VERIFYING},
     {true, 0, 1, .is_lost = true},
+    {true, 0, 1, .is_deaf = true},
+    {true, 0, 1, .lacks_carrier = true},
+    {true, 0, 1, .lacks_carrier = true, .has_data = true},
+    {true, 1, 0, .lacks_carrier = true},
 };
 
-TEST(only_a_keeper_with_nothing_to_lose_gives_way, .rows = COUNT_OF(stalemates))
+static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
 {
-    const struct stalemate *row = &stalemates[_i];
+    uint32_t check = 0;
+    char *vip = core_vip(b.core, 0)->name;
+    const Ephor__FailedChecks failed = {.checks = &check, .n_checks = row->sees_failure};
+    const Ephor__Reach reach = {
+        .reachable = !row->is_deaf, .unlinked = &vip, .n_unlinked = row->lacks_carrier};
     core_service(b.core, 0)->phase = (uint8_t)row->phase;
     core_service(b.core, 0)->can_promote = row->has_data;
     core_vip(b.core, 0)->phase = row->is_lost ? VIP_LOST : VIP_HELD;
-    ck_assert_int_eq(repair_should_give_way(b.core, row->own, row->other, row->sees_failure),
-                     row->gives_way);
+    return give_way_after_ms(&(struct stalemate){.core = b.core,
+                                                 .own = row->own,
+                                                 .other = row->other,
+                                                 .reach = &reach,
+                                                 .failed = &failed,
+                                                 .reaches_holders = !row->is_filtered,
+                                                 .goes_last = goes_last});
+}
+
+TEST(only_a_keeper_with_nothing_to_lose_gives_way, .rows = COUNT_OF(standoffs))
+{
+    ck_assert_int_eq(find_wait_ms(&standoffs[_i], false) != NEVER_MS, standoffs[_i].gives_way);
+}
+
+TEST(of_two_machines_without_a_carrier_the_standby_gives_way_first)
+{
+    ck_assert_int_lt(find_wait_ms(&(struct standoff){true, 1, 0, .lacks_carrier = true}, true),
+                     find_wait_ms(&(struct standoff){true, 0, 1, .lacks_carrier = true}, false));
 }

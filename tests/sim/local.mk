@@ -34,6 +34,7 @@ WHOLE_WORLD = \
 # What is the product's own. The links between controllers are played instead.
 WHOLE_PRODUCT = \
 	orchestrator/actor/actor.c orchestrator/actor/agent_roles.c orchestrator/actor/announce_address.c \
+	orchestrator/actor/node_links.c \
 	orchestrator/actor/beat.c orchestrator/actor/node_logins.c orchestrator/actor/delegation.c \
 	orchestrator/actor/agent_scores.c orchestrator/actor/commands.c orchestrator/actor/program_result.c \
 	orchestrator/actor/remote_check_node.c orchestrator/actor/remote_checks.c \
@@ -57,7 +58,8 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair_gateway.c \
 	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c orchestrator/consensus/lineage.c \
 	orchestrator/quorum/pair/takeover.c orchestrator/quorum/members/cluster.c orchestrator/consensus/roster.c \
-	orchestrator/quorum/pair/gateway_probes.c orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/pair_beacons.c \
+	orchestrator/quorum/pair/gateway_test.c orchestrator/quorum/pair/give_way.c \
+	orchestrator/quorum/pair/beacon_rule.c orchestrator/quorum/pair/pair_beacons.c \
 	orchestrator/checker/link_probe.c orchestrator/sys/net/neighbour_packet.c \
 	orchestrator/quorum/pair/pair_fence.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/members/presence.c orchestrator/quorum/proposals.c \

@@ -70,6 +70,7 @@ struct channel {
     struct whole_holder *holder;
     struct whole_roll *roll;
     struct whole_inquiry inquiry;
+    enum { LINKS_NOT_ASKED, LINKS_NOT_TOLD, LINKS_WERE_UP, LINKS_WERE_DOWN } links;
     struct pipe up, down;
 };
 
@@ -168,6 +169,17 @@ static void begin_program(struct channel *channel)
         channel->command = whole_command_begin(node, channel);
 }
 
+/* Both programs of a node look at its links whenever a line comes. */
+static void report_links(struct channel *channel)
+{
+    bool is_up = whole_machine_has_carrier(channel->ssh->node);
+    if (channel->links == LINKS_NOT_ASKED || !channel->is_alive ||
+        channel->links == (is_up ? LINKS_WERE_UP : LINKS_WERE_DOWN))
+        return;
+    channel->links = is_up ? LINKS_WERE_UP : LINKS_WERE_DOWN;
+    whole_channel_tell(channel, is_up ? "links eth0,up,02" : "links eth0,down,02");
+}
+
 static void take_up(struct channel *channel, const struct item *item)
 {
     if (item->kind == ITEM_BEGIN)
@@ -176,6 +188,9 @@ static void take_up(struct channel *channel, const struct item *item)
         return;
     else if (item->kind == ITEM_END)
         channel->is_alive = false;
+    else if ((channel->holder != NULL || channel->shell != NULL) &&
+             strncmp(item->text, "links ", 6) == 0)
+        channel->links = LINKS_NOT_TOLD;
     else if (channel->holder != NULL)
         whole_holder_line(channel->holder, item->text);
     else if (channel->shell != NULL)
@@ -189,6 +204,7 @@ static void take_up(struct channel *channel, const struct item *item)
             ->model->read_check_line(channel->ssh->node, channel, &channel->inquiry, item->text);
     else
         whole_command_line(channel->command, item->text);
+    report_links(channel);
 }
 
 static void take_down(struct channel *channel, const struct item *item)

@@ -266,6 +266,11 @@ void outage_watch_on_returned(struct quorum *q, Ephor__Hosts *returned)
     (void)q, (void)returned;
 }
 
+void outage_watch_on_beacon(struct quorum *q)
+{
+    (void)q;
+}
+
 const char *mesh_boot(const struct mesh *mesh, uint32_t id)
 {
     (void)mesh, (void)id;

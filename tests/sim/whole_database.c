@@ -86,10 +86,11 @@ static void begin_branch(struct whole_node *node)
 
 static bool is_connected(const struct whole_node *standby, const struct whole_node *source)
 {
-    return runs(standby) && runs(source) && !standby->is_unplugged && !source->is_unplugged &&
-           !standby->whole->is_filtered && !standby->whole->link.is_split &&
-           !copy_of(standby)->is_stalled && !whole_sites_separate(standby, source) &&
-           !whole_warden_closes_ports(standby) && !whole_warden_closes_ports(source);
+    return runs(standby) && runs(source) && !whole_machine_is_cut_off(standby) &&
+           !whole_machine_is_cut_off(source) && !standby->whole->is_filtered &&
+           !standby->whole->link.is_split && !copy_of(standby)->is_stalled &&
+           !whole_sites_separate(standby, source) && !whole_warden_closes_ports(standby) &&
+           !whole_warden_closes_ports(source);
 }
 
 static bool is_streaming(const struct whole_node *standby)
@@ -164,7 +165,7 @@ static bool has_clients(const struct whole_node *node)
 {
     if (node->whole->isolation != NULL)
         return !whole_warden_closes_ports(node);
-    return node->whole->forks != NULL ? whole_node_holds(node, 0) && !node->is_unplugged
+    return node->whole->forks != NULL ? whole_node_holds(node, 0) && whole_machine_has_clients(node)
                                       : node == whole_server_of(node->whole, 0);
 }
 

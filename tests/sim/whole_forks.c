@@ -20,6 +20,8 @@ enum fault {
     GAP,
     WEB,
     ADDRESS,
+    LINK,
+    DEAF,
     /* These concern both machines. */
     GATEWAY,
     FILTER,
@@ -28,9 +30,9 @@ enum fault {
     FAULTS
 };
 
-static const char *const fault_names[FAULTS] = {"power",  "cable", "hang", "kill",    "stop",
-                                                "disk",   "gap",   "web",  "address", "gateway",
-                                                "filter", "port",  "split"};
+static const char *const fault_names[FAULTS] = {"power", "cable",   "hang",   "kill",    "stop",
+                                                "disk",  "gap",     "web",    "address", "link",
+                                                "deaf",  "gateway", "filter", "port",    "split"};
 
 static bool happens(struct whole *whole, uint32_t percent)
 {
@@ -78,6 +80,10 @@ static void set_network(struct whole_controller *c, enum fault fault, bool begin
     struct whole *whole = c->whole;
     if (fault == CABLE)
         whole_machine_set_unplugged(c->host, begins);
+    if (fault == LINK)
+        c->host->lacks_link = begins;
+    if (fault == DEAF)
+        c->host->is_deaf = begins;
     if (fault == GAP || fault == GATEWAY)
         whole->link.is_gateway_cut[c->id] = begins;
     if (fault == GATEWAY)
@@ -247,12 +253,26 @@ static void open_history(struct whole *whole)
         strike(a, SPLIT);
         work_alone(a);
         work_alone(b);
+    } else if (kind == 6 && whole->link.has_second) {
+        strike(a, happens(whole, 50) ? LINK : DEAF);
+        run_for(whole, SETTLED_MS);
+    } else if (kind == 7 && whole->link.has_second) { /* The pair sets the gateway aside. */
+        strike(a, happens(whole, 70) ? GATEWAY : GAP);
+        run_for(whole, between(whole, SETTLED_MS, 2 * SETTLED_MS));
     }
 }
 
 static bool has_network_fault(const struct whole_controller *c)
 {
-    return c->whole->world->cut[1][2] || c->whole->link.is_gateway_cut[c->id];
+    return c->whole->world->cut[1][2] || c->whole->link.is_gateway_cut[c->id] ||
+           c->host->lacks_link;
+}
+
+static enum fault draw_fault(struct whole *whole)
+{
+    int64_t left_out = whole->link.has_second ? 0 : GATEWAY - LINK;
+    int64_t drawn = between(whole, 0, FAULTS - 1 - left_out);
+    return (enum fault)(drawn < LINK ? drawn : drawn + left_out);
 }
 
 static void step(struct whole *whole)
@@ -268,7 +288,7 @@ static void step(struct whole *whole)
     else if (!is_off && happens(whole, 15))
         change_something(c);
     else
-        strike(c, happens(whole, 10) ? POWER : (enum fault)between(whole, 0, FAULTS - 1));
+        strike(c, happens(whole, 10) ? POWER : draw_fault(whole));
     run_a_while(whole);
 }
 
@@ -306,6 +326,8 @@ void whole_forks_choose(struct whole *whole)
     whole->world->profile.down_us = WHOLE_NEVER_US; /* A disk fails until it is repaired. */
     whole->world->profile.flush_us = happens(whole, 70) ? 1000 : 20000;
     whole->link.hides_cable = happens(whole, 50);
+    whole->link.has_second = whole->profile.scenario == WHOLE_NETWORKS;
+    whole->link.uses_second = whole->link.has_second && happens(whole, 50);
     p->nodes = FORKS_MACHINES;
     p->services = p->vips = 2;
     p->is_hosted = p->has_policies = true;

@@ -145,11 +145,20 @@ void whole_forks_check_promoted(const struct whole_node *node)
 
 /* ---- addresses */
 
+/* A pair that has set its gateway aside has no tie-breaker. */
+static enum forks_tie_breaker tie_breaker_of(const struct whole *whole)
+{
+    return whole_members_of(&whole->controllers[1])->failed_gateway[0] != '\0' ||
+                   whole_members_of(&whole->controllers[2])->failed_gateway[0] != '\0'
+               ? FORKS_NO_TIE_BREAKER
+               : whole->forks->tie_breaker;
+}
+
 /* Without beacons, the controllers only hear each other through their port. Then both must have
  * gone on alone, except that without a gateway a keeper restores the web address after a boot. */
 static bool are_apart(const struct whole *whole, int32_t vip)
 {
-    enum forks_tie_breaker kind = whole->forks->tie_breaker;
+    enum forks_tie_breaker kind = tie_breaker_of(whole);
     if (whole->link.is_split || kind == FORKS_BEACONS)
         return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
     int alone = whole_members_is_alone(&whole->controllers[1]) +
@@ -184,14 +193,14 @@ void whole_forks_check_now(struct whole *whole)
 
 static bool serves_web(const struct whole_node *node)
 {
-    return whole_node_holds(node, FORKS_WEB) && !node->is_unplugged && !node->is_paused &&
-           node->services[FORKS_WEB] == WHOLE_RUNS;
+    return whole_node_holds(node, FORKS_WEB) && whole_machine_has_clients(node) &&
+           !node->is_paused && node->services[FORKS_WEB] == WHOLE_RUNS;
 }
 
 static bool is_fit(const struct whole_controller *c)
 {
     return (c->server->state == SIM_RUNNING || c->is_restarting) && c->stop_down_us == 0 &&
-           !c->server->disk.is_failing && !c->host->is_unplugged &&
+           !c->server->disk.is_failing && whole_machine_has_clients(c->host) &&
            c->host->services[FORKS_WEB] == WHOLE_RUNS && !c->whole->link.is_gateway_cut[c->id];
 }
 
@@ -292,8 +301,10 @@ static void on_look(struct whole_call *call)
 {
     struct whole *whole = call->whole;
     struct whole_forks *forks = whole->forks;
-    if (forks->tie_breaker == FORKS_BEACONS)
+    if (tie_breaker_of(whole) == FORKS_BEACONS)
         check_served(whole);
+    else
+        forks->event_us = whole->world->now_us;
     note_unaware(&whole->controllers[1]);
     note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))

@@ -36,6 +36,22 @@ void whole_machine_changed(struct whole_node *node)
 
 /* ---- cables */
 
+bool whole_machine_has_carrier(const struct whole_node *node)
+{
+    return !node->lacks_link && (!node->is_unplugged || node->whole->link.hides_cable);
+}
+
+bool whole_machine_is_cut_off(const struct whole_node *node)
+{
+    return node->is_unplugged || node->is_deaf ||
+           (node->lacks_link && node->whole->link.uses_second);
+}
+
+bool whole_machine_has_clients(const struct whole_node *node)
+{
+    return !node->is_unplugged && !node->is_deaf && !node->lacks_link;
+}
+
 bool whole_controller_is_unplugged(const struct whole_controller *controller)
 {
     return controller->host != NULL && controller->host->is_unplugged;
@@ -44,9 +60,11 @@ bool whole_controller_is_unplugged(const struct whole_controller *controller)
 bool whole_cable_separates(const struct whole_controller *controller,
                            const struct whole_node *machine)
 {
-    return controller->host != machine &&
-           (whole_controller_is_unplugged(controller) || controller->whole->is_filtered ||
-            controller->whole->link.is_split || (machine != NULL && machine->is_unplugged));
+    if (controller->host == machine)
+        return machine != NULL && machine->is_deaf;
+    return controller->whole->is_filtered || controller->whole->link.is_split ||
+           (controller->host != NULL && whole_machine_is_cut_off(controller->host)) ||
+           (machine != NULL && whole_machine_is_cut_off(machine));
 }
 
 bool whole_path_is_cut(const struct whole_controller *controller, const struct whole_node *node,
@@ -63,9 +81,9 @@ void whole_machines_cut_log(struct whole *whole)
     sim_net_heal(whole->world);
     for (int32_t a = 1; a <= whole->controllers_count; a++)
         for (int32_t b = 1; b <= whole->controllers_count; b++)
-            whole->world->cut[a][b] =
-                (a != b && whole->is_port_closed) ||
-                whole_cable_separates(&whole->controllers[a], whole->controllers[b].host);
+            whole->world->cut[a][b] = a != b && (whole->is_port_closed ||
+                                                 whole_cable_separates(&whole->controllers[a],
+                                                                       whole->controllers[b].host));
 }
 
 void whole_machine_set_unplugged(struct whole_node *node, bool is_unplugged)

@@ -30,7 +30,9 @@ static bool has_address(const struct whole_node *node, const struct ip_address *
 int segment_find(const struct ip_address *address, struct segment *segment)
 {
     const struct whole_controller *c = find_caller()->controller;
-    *segment = (struct segment){.index = 1, .has_address = has_address(c->host, address)};
+    bool is_second = c->whole->link.has_second && target_of(address) == VIP;
+    *segment =
+        (struct segment){.index = 1 + is_second, .has_address = has_address(c->host, address)};
     return c->host->is_unplugged && !c->whole->link.hides_cable ? ERR_CLOSED : ERR_OK;
 }
 

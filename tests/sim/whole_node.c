@@ -574,7 +574,8 @@ static void tell_guardless(struct whole_node *node, struct channel *channel,
 static bool sees_holder(const struct whole_node *node, const struct whole_node *other, int32_t vip)
 {
     return node->whole->world->may_fork && whole_node_holds(other, vip) && !node->is_unplugged &&
-           !other->is_unplugged && !node->whole->link.is_split;
+           !other->is_unplugged && !node->lacks_link && !other->lacks_link &&
+           !node->whole->link.is_split;
 }
 
 bool whole_node_sees_foreign(const struct whole_node *node, int32_t vip)

@@ -41,8 +41,8 @@ static bool is_cut(const struct whole_node *from, const struct whole_node *to)
         if (whole->cut_to[c][from->index] != whole->cut_to[c][to->index] ||
             whole->cut_from[c][from->index] != whole->cut_from[c][to->index])
             return true;
-    return whole->is_filtered || whole->link.is_split || from->is_unplugged || to->is_unplugged ||
-           whole->cut_between[from->index][to->index];
+    return whole->is_filtered || whole->link.is_split || whole_machine_is_cut_off(from) ||
+           whole_machine_is_cut_off(to) || whole->cut_between[from->index][to->index];
 }
 
 static void on_arrival(struct whole_call *call)

@@ -117,7 +117,7 @@ void whole_scenario_choose(struct whole *whole)
         whole_switching_choose(whole);
     else if (scenario == WHOLE_DETACH || scenario == WHOLE_ROLE_LEASE)
         whole_isolation_choose(whole);
-    else if (scenario == WHOLE_FORKS)
+    else if (scenario == WHOLE_FORKS || scenario == WHOLE_NETWORKS)
         whole_forks_choose(whole);
     else if (scenario == WHOLE_CROWD || scenario == WHOLE_CROWD_FAILOVER)
         whole_crowd_choose(whole);

@@ -262,7 +262,7 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
         whole_late_restart_run(whole);
     else if (scenario == WHOLE_VOTES)
         whole_votes_run(whole);
-    else if (scenario == WHOLE_FORKS)
+    else if (scenario == WHOLE_FORKS || scenario == WHOLE_NETWORKS)
         whole_forks_run(whole);
     else if (scenario == WHOLE_DISCOVERY)
         run_lies(whole, seconds);
@@ -280,7 +280,7 @@ static bool run(struct whole *whole, enum whole_scenario scenario, uint64_t seed
             whole_discovery_settle(whole);
         whole_get_well(whole);
     }
-    if (world->violated == NULL && scenario == WHOLE_FORKS)
+    if (world->violated == NULL && (scenario == WHOLE_FORKS || scenario == WHOLE_NETWORKS))
         whole_forks_check_end(whole);
     world->totals->seeds++;
     return world->violated == NULL;
@@ -383,6 +383,7 @@ SCENARIO(fenced_pair, WHOLE_FENCED_PAIR)
 SCENARIO(sole_disk, WHOLE_SOLE_DISK)
 SCENARIO(votes, WHOLE_VOTES)
 SCENARIO(forks, WHOLE_FORKS)
+SCENARIO(networks, WHOLE_NETWORKS)
 SCENARIO(switching, WHOLE_SWITCHING)
 SCENARIO(detach, WHOLE_DETACH)
 SCENARIO(role_lease, WHOLE_ROLE_LEASE)
@@ -404,7 +405,9 @@ static const struct sim_suite late = {SUITE(late_restart, cuts), .is_scripted = 
 static const struct sim_suite cuts = {SUITE(cuts, cuts), .is_scripted = true, .next = &late};
 static const struct sim_suite promises = {SUITE(promises, promises), .is_scripted = true,
                                           .next = &cuts};
-static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &promises};
+static const struct sim_suite networks = {SUITE(networks, forks), .is_scripted = true,
+                                          .next = &promises};
+static const struct sim_suite forks = {SUITE(forks, forks), .is_scripted = true, .next = &networks};
 static const struct sim_suite fenced = {SUITE(fenced_pair, fenced), .is_scripted = true,
                                         .next = &forks};
 static const struct sim_suite sole = {SUITE(sole_disk, votes), .is_scripted = true,

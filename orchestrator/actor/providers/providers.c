@@ -20,6 +20,7 @@
 #include "orchestrator/actor/providers/providers.h"
 
 #include "orchestrator/actor/actor.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/providers/provider_call.h"
@@ -278,7 +279,8 @@ static void begin(struct pending_order *pending)
         .verb = verbs[p->verb],
         .vip = pending->vip,
         .address = p->order->address,
-        .interface = p->order->interface,
+        .interface = node_links_find(actor_find_node(pending->actor, pending->node),
+                                     p->order->address, p->order->interface),
         .service = pending->service,
         .node = pending->node,
         .previous = p->order->from,

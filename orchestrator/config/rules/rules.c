@@ -369,6 +369,10 @@ static void check_address(struct rules *rules, struct conf_value *vip, struct co
                    "'%s' is not an IP address; a DNS name needs interface = \"none\"", own);
     if (is_marker && conf_value_own(vips, own) == NULL)
         check_marker(rules, vip, vips, own);
+    if (text_is_link_local(own) && interface != NULL && lease_follows_route(interface))
+        conf_issue(rules->issues, address, NULL,
+                   "%s is link-local, so it could be on any interface; name one with 'interface'",
+                   own);
     if (text_is_link_local(own) && interface != NULL) { /* every link has its own */
         size_t size = strlen(own);
         text_format(own + size, sizeof(own) - size, "%%%s", interface);

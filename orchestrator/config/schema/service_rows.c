@@ -14,10 +14,12 @@ const struct conf_row conf_service_rows[] = {
     TEXT("vips.*.address", ADDRESS, 63, .flags = CONF_REQUIRED,
          .help = "IP address, which a node holds as /32 or /128. With interface = \"none\" it may "
                  "be a DNS name."),
-    TEXT("vips.*.interface", INTERFACE, INTERFACE_MAX, .flags = CONF_REQUIRED | CONF_IN_DEFAULTS,
-         FIELD(Vip, interface),
-         .help = "Network interface on the nodes. For IPv4, a name of 15 characters needs Linux "
-                 "4.18. \"none\": no node configures the address."),
+    TEXT("vips.*.interface", INTERFACE, INTERFACE_MAX, .flags = CONF_IN_DEFAULTS,
+         .fallback = "\"auto\"", FIELD(Vip, interface),
+         .help =
+             "Network interface on the nodes. With \"auto\", each node uses the one that is in "
+             "the network of the address. \"none\": no node configures the address. For IPv4, a "
+             "name of 15 characters needs Linux 4.18."),
     {.path = "vips.*.lease",
      .type = CONF_TYPE_LEASE,
      .min = 200,

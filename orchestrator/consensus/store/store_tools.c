@@ -314,6 +314,7 @@ static int write_alone(struct store *store, const Ephor__Membership *before, uin
     m.next_id = before == NULL ? controller + 1 : before->next_id;
     if (before != NULL) {
         m.gateway = before->gateway;
+        m.failed_gateway = before->failed_gateway;
         m.fences = before->fences;
         m.uses_beacons = before->uses_beacons;
     }

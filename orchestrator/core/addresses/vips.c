@@ -4,7 +4,7 @@
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/plain_lease.h"
@@ -340,7 +340,7 @@ bool vip_is_missing(const struct core *core, const struct vip *vip)
     if (core->rules < RULES_TRUTHFUL || s->is_observed || site_vip_is_unused(core, vip))
         return false;
     return core->at_ms >= vip_missing_ms(core, vip) || vip->phase == VIP_LOST ||
-           vip_is_unpublished(vip) || bgp_vip_fault(core, vip) != NULL ||
+           vip_is_unpublished(vip) || route_vip_fault(core, vip) != NULL ||
            (vip->phase != VIP_HELD && s->verdict == STATE_CRITICAL);
 }
 

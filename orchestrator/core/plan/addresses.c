@@ -6,7 +6,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/restart_record.h"
@@ -109,10 +109,11 @@ static bool starts_slowly(struct address *a)
 
 static bool is_unannounced(struct address *a)
 {
-    const char *fault = bgp_vip_fault(a->core, a->vip);
+    const char *fault = route_vip_fault(a->core, a->vip);
     if (fault != NULL)
         text_copy(a->why, sizeof(a->why), fault);
-    return fault != NULL && fit_best_announcer(a->core, a->vip) != NONE;
+    return fault != NULL && !carrier_is_awaited(a->core, a->vip, a->d) &&
+           fit_best_announcer(a->core, a->vip) != NONE;
 }
 
 static bool fails_address_check(struct address *a)

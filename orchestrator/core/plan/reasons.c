@@ -2,7 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/refuge.h"
 #include "orchestrator/core/ledger/restart_record.h"
@@ -358,9 +358,13 @@ static bool is_denied(struct look *l)
 static bool is_unannounced(struct look *l)
 {
     for (int32_t i = l->s->vips; i != NONE; i = core_vip(l->core, i)->next) {
-        const char *fault = bgp_vip_fault(l->core, core_vip(l->core, i));
+        const char *fault = route_vip_fault(l->core, core_vip(l->core, i));
         if (fault == NULL)
             continue;
+        if (carrier_is_awaited(l->core, core_vip(l->core, i), l->d)) {
+            rule_decide(l->d, l->trace, RULE_WAITING, "%s; waiting for it to return", fault);
+            return true;
+        }
         look_want(l, fit_best_announcer(l->core, core_vip(l->core, i)), fault);
         if (l->wish.target == NONE)
             rule_decide(l->d, l->trace, RULE_UNANNOUNCED, "%s, and no other member is ready",

@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
@@ -22,13 +23,24 @@ enum {
     SHARE_LINGERS_MS = 300000, /* A share may outlast its cause for so long. */
 };
 
+/* If another machine answers for the address, that one is to blame. */
+static bool finds_nobody(const struct core *core, const struct check *check)
+{
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        if (o->is_known && o->state == STATE_CRITICAL && o->cause != CAUSE_SILENT)
+            return false;
+    }
+    return core->rules >= RULES_CARRIER && check->verdict == STATE_CRITICAL;
+}
+
 /* Returns a check that can move the address and whose result is at least so bad, or NULL. */
 static const struct check *find_check(const struct core *core, const struct vip *vip,
                                       enum serving least)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
-        if (check_has_power(check) && !check->asks_holder &&
+        if ((check->asks_holder ? finds_nobody(core, check) : check_has_power(check)) &&
             health_of_check(core, i).serving >= least)
             return check;
     }
@@ -76,7 +88,7 @@ static bool may_retry(const struct core *core, const struct vip *vip, const stru
     for (int32_t s = head; s != NONE; s = dependency_next_of_group(core, head, s))
         if (service_data(core, s).has_primary)
             return false;
-    return !is_partial(check);
+    return !is_partial(check) && !check->asks_holder; /* A switch may filter only the questions. */
 }
 
 static int32_t find_other(const struct core *core, const struct vip *vip, const struct check *check)
@@ -165,7 +177,7 @@ static const char *find_obstacle(const struct core *core, const struct vip *vip,
         return delay;
     if (shared_cause_find_dependency(core, holder_of(core, vip), failed_ms(core, check)) != NONE)
         return _("a service that it needs is down");
-    if (vip_is_unseen(core, vip) || vip_is_unpublished(vip))
+    if ((vip_is_unseen(core, vip) && !check->asks_holder) || vip_is_unpublished(vip))
         return _("the address does not lead to that node alone");
     if (!node_is_reached(core_node(core, vip->holder)) &&
         (service_has_stop(s) || vip_is_strict(core, vip)))

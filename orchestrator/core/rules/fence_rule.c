@@ -2,7 +2,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -240,8 +240,8 @@ const char *core_vip_help(const struct core *core, int32_t i, char text[LINE_SIZ
         return _("Ephor did not add it there: remove it there");
     if (vip->denied_ms > 0)
         return _("this node cannot acquire it: see the journal for the reason");
-    if (vip->phase == VIP_HELD && bgp_vip_fault(core, vip) != NULL)
-        return bgp_vip_fault(core, vip);
+    if (vip->phase == VIP_HELD && route_vip_fault(core, vip) != NULL)
+        return route_vip_fault(core, vip);
     if (vip_is_unpublished(vip))
         return _("its provider has not routed it there yet, and keeps trying");
     if (vip->phase == VIP_RELEASING && vip_is_strict(core, vip))

@@ -4,7 +4,7 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
@@ -474,8 +474,8 @@ bool core_is_ready(const struct core *core, int32_t member, char reason[TEXT_SIZ
     char wait[32];
     const struct replication *r = replication_of(core, m->service);
     text_copy(reason, TEXT_SIZE, core_member_more(core, m)->unready);
-    if (reason[0] == '\0' && bgp_fault(core, member) != NULL)
-        text_copy(reason, TEXT_SIZE, bgp_fault(core, member));
+    if (reason[0] == '\0' && route_fault(core, member) != NULL)
+        text_copy(reason, TEXT_SIZE, route_fault(core, member));
     if (reason[0] == '\0' && flaps_until_ms(core, member) > 0)
         text_format(reason, TEXT_SIZE, _("it flaps: down %u times; excluded for up to %s"),
                     budget_used(&core_member_more(core, m)->falls, core->at_ms,

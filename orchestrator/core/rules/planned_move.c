@@ -2,6 +2,7 @@
 
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/publication.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
@@ -93,7 +94,7 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
                               enum rule rule, struct rule_trace *trace, struct decision *d)
 {
     int32_t target = dependency_member_on(core, service, to);
-    const char *fault = bgp_fault(core, target);
+    const char *fault = route_fault(core, target);
     int64_t retry_ms = bgp_has_omitted(core, target)
                            ? core_member_more(core, core_member(core, target))->left_until_ms
                            : 0;
@@ -104,7 +105,7 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
                   "failover'");
     }
     if (fault == NULL || !planned_move_is_optional(core, service, from, rule) ||
-        bgp_fault(core, dependency_member_on(core, service, from)) != NULL)
+        route_fault(core, dependency_member_on(core, service, from)) != NULL)
         return false;
     rule_decide(d, trace, RULE_UNANNOUNCED, "clients could not follow a move to %s: %s",
                 core_node(core, to)->name, fault);

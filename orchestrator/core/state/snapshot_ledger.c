@@ -38,6 +38,22 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
         core_change_member(core, m)->instance = instance;
 }
 
+static void visit_carrier(struct visit *v, struct core *core, struct member *m)
+{
+    int64_t carrier_ms = core_member_more(core, m)->carrier_ms;
+    bool lacks_carrier = core_member_more(core, m)->lacks_carrier;
+    bool has_any = carrier_ms != 0 || lacks_carrier;
+    visit_bool(v, &has_any);
+    if (!has_any)
+        return;
+    visit_time(v, &carrier_ms);
+    visit_bool(v, &lacks_carrier);
+    if (v->mode != VISIT_READ)
+        return;
+    core_change_member(core, m)->carrier_ms = carrier_ms;
+    core_change_member(core, m)->lacks_carrier = lacks_carrier;
+}
+
 static void visit_service(struct visit *v, struct core *core, struct service *s)
 {
     struct stop_request stop = core_service_more(core, s)->stop;
@@ -69,8 +85,10 @@ static void visit_service(struct visit *v, struct core *core, struct service *s)
 struct visit snapshot_visit_ledger(struct visit v, struct core *core)
 {
     visit_u64(&v, &core->directed_index);
-    for (int32_t i = 0; i < core_member_count(core); i++)
+    for (int32_t i = 0; i < core_member_count(core); i++) {
         visit_instance(&v, core, core_member(core, i));
+        visit_carrier(&v, core, core_member(core, i));
+    }
     for (int32_t i = 0; i < core_service_count(core); i++)
         visit_service(&v, core, core_service(core, i));
     for (int32_t i = 0; i < core_node_count(core); i++)

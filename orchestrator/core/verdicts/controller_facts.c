@@ -2,6 +2,7 @@
 #include "orchestrator/core/verdicts/controllers.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/past/past.h"
@@ -401,8 +402,10 @@ void controllers_apply_reach(struct core *core, const struct fact *f, struct eff
         reach_set(core, i, reach, f->reach.text, effects);
         stale_held(core, i); /* Whether it keeps them may change while it stays unreachable. */
     }
-    if (seat == core->leader && reach == REACH_UP)
+    if (seat == core->leader && reach == REACH_UP) {
         note_answer(core, i, f, effects);
+        carrier_apply(core, i, f->reach.unlinked, f->reach.unlinked_count, effects);
+    }
     partners_apply_reach(core, i, seat, f, effects);
     if (seat == core->leader && reach == REACH_DOWN && f->reach.has_expired &&
         profile_is_selected(core)) {

@@ -1,6 +1,7 @@
 /* ephorctl cluster log, backup, restore, recover: the storage of this controller, without the
  * daemon or beside it. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/consensus/store/store_tools.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/raft/raft.h"
@@ -161,7 +162,7 @@ int cluster_recover(const struct ctl *ctl)
     if (before != NULL && before->n_members > 1)
         puts("Services with data are not started or moved until 'ephorctl cluster "
              "takeover\n--accept-loss', because the others may have known of newer data.");
-    if (before != NULL && (before->fences || before->gateway[0] != '\0'))
+    if (before != NULL && (before->fences || roster_gateway(before)[0] != '\0'))
         puts("The tie-breaker is kept; 'ephorctl cluster status' shows it.");
     ephor__membership__free_unpacked(before, NULL);
     return CTL_OK;

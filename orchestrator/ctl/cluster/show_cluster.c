@@ -117,10 +117,35 @@ static void print_tolerance(const json_t *cluster)
         printf("%zu more may fail.\n", reached - needed);
 }
 
+/* Returns false for a controller of an earlier version, which names no role. */
+static bool print_role(const json_t *cluster, const json_t *pair)
+{
+    const char *role = json_text(pair, "role");
+    bool is_automatic =
+        has_tie_breaker(cluster) && json_text(pair, "tie_breaker_problem")[0] == '\0';
+    if (strcmp(role, "partner") == 0)
+        printf("This controller is a partner: the two decide together. If the other machine "
+               "fails,\nthis one %s.\n",
+               is_automatic ? "takes over"
+                            : "needs 'ephorctl cluster takeover' in order to move anything");
+    else if (strcmp(role, "sole voter") == 0)
+        puts("This controller is the sole voter: it has taken over, and decides alone.\nThe other "
+             "one gets its vote back when it has caught up.");
+    else if (strcmp(role, "keeper") == 0)
+        puts("This controller is a keeper: it keeps the addresses where they are and restarts "
+             "services,\nbut cannot move anything until the other one is back. If that machine is "
+             "off, run\n'ephorctl cluster takeover'.");
+    else if (strcmp(role, "watcher") == 0)
+        out_line("This controller is a watcher: it only checks and notifies, because %s. It acts "
+                 "again when that ends.",
+                 json_text(pair, "role_reason"));
+    return role[0] != '\0';
+}
+
 static void print_pair(const json_t *cluster)
 {
     const json_t *pair = json_object_get(cluster, "pair");
-    if (pair == NULL)
+    if (pair == NULL || print_role(cluster, pair))
         return;
     if (json_flag(pair, "taken_over"))
         puts("One controller has taken over; the other one gets its vote back when it has caught "
@@ -137,6 +162,8 @@ static void print_tie_breaker(const json_t *cluster)
 {
     const json_t *pair = json_object_get(cluster, "pair");
     const json_t *tie_breaker = cluster_find_tie_breaker(cluster);
+    if (!has_tie_breaker(cluster) && json_text(pair, "role")[0] != '\0')
+        puts("There is no tie-breaker.");
     if (!has_tie_breaker(cluster) || external_engine(cluster)[0] != '\0')
         return;
     if (json_flag(tie_breaker, "fence"))
@@ -148,7 +175,7 @@ static void print_tie_breaker(const json_t *cluster)
         fputs(", but it does not work: ", stdout);
         out_text(json_text(pair, "tie_breaker_problem"));
     }
-    puts(".");
+    puts(json_flag(tie_breaker, "set_aside") ? ".\nIt is set aside until it answers again." : ".");
 }
 
 static void print_dropped(const json_t *cluster)

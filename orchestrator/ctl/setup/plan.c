@@ -1,6 +1,7 @@
 #include "orchestrator/ctl/setup/plan.h"
 
 #include "orchestrator/base/charset.h"
+#include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/setup/system.h"
@@ -426,13 +427,8 @@ bool plan_find_interface(struct plan *plan)
                 plan->vip, node->node);
             return false;
         }
-        if (plan->interface[0] != '\0' && strcmp(plan->interface, name) != 0) {
-            out_error("the interface is %s on %s, but %s on another node; it needs the same name "
-                      "on all ('ip link set ... name')",
-                      name, node->node, plan->interface);
-            return false;
-        }
-        text_copy(plan->interface, sizeof(plan->interface), name);
+        bool is_same = plan->interface[0] == '\0' || strcmp(plan->interface, name) == 0;
+        text_copy(plan->interface, sizeof(plan->interface), is_same ? name : INTERFACE_AUTO);
     }
     return true;
 }

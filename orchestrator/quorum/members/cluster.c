@@ -415,6 +415,7 @@ static const char *prepare_tie_breaker(const struct quorum *q, const Ephor__Clus
     if (refusal != NULL)
         return refusal;
     message_set_text(&m->gateway, r->address);
+    message_set_text(&m->failed_gateway, "");
     m->fences = r->fences;
     m->uses_beacons = r->address[0] != '\0' && !r->strict && has_rules_for_beacons(q, m);
     if (r->fences)

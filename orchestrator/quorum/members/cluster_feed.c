@@ -158,6 +158,7 @@ void cluster_feed(const struct quorum *q, Ephor__FeedState *feed)
     if (q->mesh == NULL)
         return;
     takeover_feed(q, feed);
+    pair_feed_role(q, feed);
     feed->left_out_by = find_left_out_by(q, &status);
     feed->awaited_partner = feed->left_out_by != 0 ? q->left_out.partner : votes_find_awaited(q);
     feed_counts(q, feed);

@@ -112,6 +112,7 @@ void self_test_run(struct quorum *q)
     test_disk(q, disk);
     own.id = q->controller;
     own.disk = disk;
+    own.lacks_gateway = gateway_test_has_failed(q);
     own.closed_ports = pointers;
     for (size_t i = 0; q->mesh != NULL && i < members->n_members && i < CONTROLLERS_MAX; i++) {
         int error = mesh_probe_port(q->mesh, members->members[i]->id);

@@ -173,6 +173,25 @@ static Ephor__Membership *withdraw_vote(const struct quorum *q, size_t i,
     return m;
 }
 
+/* ---------------------------------------------------------------- a gateway that fails */
+
+/* While the two disagree about the tie-breaker, neither may keep addresses. */
+static Ephor__Membership *exchange_gateway(const struct quorum *q, char text[VOTES_TEXT_SIZE])
+{
+    if (engine_members(q->engine)->is_pair)
+        return votes_suspend_pair(q, text);
+    Ephor__Membership *m = message_copy(engine_members(q->engine));
+    char *before = m->gateway;
+    m->gateway = m->failed_gateway;
+    m->failed_gateway = before;
+    m->uses_beacons = !m->uses_beacons;
+    text_format(text, VOTES_TEXT_SIZE,
+                m->uses_beacons ? "the gateway %s is the tie-breaker again"
+                                : "the gateway %s does not answer, and is no tie-breaker meanwhile",
+                roster_gateway(m));
+    return m;
+}
+
 /* ---------------------------------------------------------------- the leader's duty */
 
 Ephor__Membership *votes_next_change(const struct quorum *q, char text[VOTES_TEXT_SIZE])
@@ -190,6 +209,8 @@ Ephor__Membership *votes_next_change(const struct quorum *q, char text[VOTES_TEX
         text_copy(text, VOTES_TEXT_SIZE, "all holders of addresses know of the takeover");
         return m;
     }
+    if (gateway_test_wants_change(q))
+        return exchange_gateway(q, text);
     if ((now->is_pair && now->marked_only == 0) || !is_fit_for_pair(q, now))
         return NULL;
     text_copy(text, VOTES_TEXT_SIZE,

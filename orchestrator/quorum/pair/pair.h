@@ -6,12 +6,13 @@
  *   takeover.c       One controller goes on alone.
  *   history_facts.c  The log learns of that, and of the return of the other one.
  *   abandon.c        If both went on alone, one gives up its history.
- * repairs.h and resignation.h describe the rest. */
+ * gateway_test.h, give_way.h, repairs.h and resignation.h describe the rest. */
 #ifndef QUORUM_PAIR_PAIR_H
 #define QUORUM_PAIR_PAIR_H
 
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/machine/machine.h"
+#include "orchestrator/quorum/pair/gateway_test.h"
 #include "orchestrator/quorum/pair/pair_beacons.h"
 
 #include <limits.h>
@@ -60,7 +61,7 @@ struct pair {
     struct pair_fence fence;
     char problem[TEXT_SIZE]; /* why the tie-breaker does not work */
     char warning[LINE_SIZE]; /* for the list of problems, once it has lasted */
-    bool is_gateway_silent;  /* That is the reason for the warning. */
+    int64_t silent_ms;       /* since when the gateway has not answered; 0: It answers. */
 
     uint64_t unrivalled_term;         /* of a takeover by the tie-breaker */
     uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */
@@ -82,17 +83,15 @@ bool pair_open(struct quorum *q, const Ephor__Setup *setup); /* false: out of me
 void pair_close(struct quorum *q);
 void pair_work(struct quorum *q);  /* at each beat, and when the leadership has changed */
 void pair_reset(struct quorum *q); /* The members have changed, or a snapshot has come. */
+void pair_feed_role(const struct quorum *q, Ephor__FeedState *feed);
 void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 
-/* ---- gateway_probes.c */
-enum { PROBED_VIPS_MAX = 8, PROBE_TEST_MS = 5000 };
+/* ---- pair_gateway.c */
+enum { PROBED_VIPS_MAX = 8 };
 struct engine_status;
 bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status);
 int64_t pair_gateway_late_ms(const struct quorum *q); /* So long without contact starts probes. */
-bool pair_gateway_is_test_due(const struct quorum *q);
 void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe);
-
-/* ---- pair_gateway.c */
 void pair_gateway_work(struct quorum *q);
 void pair_gateway_take_over(struct quorum *q); /* at each beat, and after each probe */
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);

@@ -1,4 +1,4 @@
-/* Sends beacons at each beat while the other controller is missing, and applies beacon_rule.h. A
+/* Sends beacons while the other controller is missing, and applies beacon_rule.h. A
  * leader with a quorum only answers them, which restrains a controller that has been replaced. */
 #include "orchestrator/quorum/pair/pair_beacons.h"
 
@@ -8,8 +8,10 @@
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/machine/controller_hosts.h"
+#include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
-#include "orchestrator/quorum/pair/repair_rule.h"
+#include "orchestrator/quorum/outage_watch.h"
+#include "orchestrator/quorum/pair/give_way.h"
 #include "orchestrator/quorum/quorum.h"
 
 enum {
@@ -17,9 +19,7 @@ enum {
     SEARCH_AGAIN_MS = 1000, /* ... and then few do, because switches limit the rate of ARP. */
     UNANSWERED_MAX = 3,
     OUTBID_AGAIN_MS = 1000,
-    BLOCKED_MS = 3000,   /* A controller that starts has its links by then. */
-    STALEMATE_MS = 2500, /* The controller with the lower id waits twice as long. */
-    FAILURE_MS = 1500, /* A failure counts for so long, since a keeper that gives way sees none. */
+    BLOCKED_MS = 3000, /* A controller that starts has its links by then. */
     EPOCH_MAX =
         4000000, /* Orders are numbered by the term, so a node must not exhaust the terms. */
 };
@@ -105,44 +105,41 @@ static bool is_recent(const struct quorum *q, int64_t ms)
     return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
 }
 
-/* Behind a packet filter all checks of the other node fail, which says nothing about it. An address
- * is missing if the log of the other keeper ends with its release. */
-static bool sees_failure(const struct quorum *q)
-{
-    int64_t failed_ms = q->pair.beacons.unserved_ms;
-    if (q->pair.holds_reached > 0 && q->pair.holds_unreached == 0 &&
-        q->repairs.failed_ms > failed_ms)
-        failed_ms = q->repairs.failed_ms;
-    return failed_ms != 0 && now_mono_ms() - failed_ms < FAILURE_MS;
-}
-
-/* A controller whose vote has not reached it is no keeper, but holds the other one back, too. */
-static bool waits_beside_keeper(const struct quorum *q)
-{
-    const struct pair_beacons *b = &q->pair.beacons;
-    return (q->pair.is_leaderless || (b->blocked_ms != 0 && !q->is_leading)) &&
-           is_recent(q, b->keeper_ms);
-}
-
-static void watch_stalemate(struct quorum *q)
+static void watch_stalemate(struct quorum *q, const struct engine_status *status)
 {
     struct pair_beacons *b = &q->pair.beacons;
     const Ephor__Membership *m = engine_members(q->engine);
     const Ephor__ClusterMember *partner = roster_partner(m, q->controller);
     const struct core *core = quorum_newest(q)->core;
-    if (!waits_beside_keeper(q) || partner == NULL || core == NULL ||
-        !repair_should_give_way(core,
-                                controller_hosts_find_member(core, roster_find(m, q->controller)),
-                                controller_hosts_find_member(core, partner), sees_failure(q)))
-        b->give_way_ms = 0;
-    else if (b->give_way_ms == 0)
-        b->give_way_ms =
-            now_mono_ms() + (q->controller < partner->id ? 2 * STALEMATE_MS : STALEMATE_MS);
+    int64_t wait_ms = NEVER_MS;
+    if (is_recent(q, b->view.received_ms) && is_late(q, status) && partner != NULL && core != NULL)
+        wait_ms = give_way_after_ms(&(struct stalemate){
+            .core = core,
+            .own = controller_hosts_find_member(core, roster_find(m, q->controller)),
+            .other = controller_hosts_find_member(core, partner),
+            .reach = b->own_reach,
+            .failed = repairs_find_failed_checks(q),
+            .is_leading = q->is_leading && is_sole_voter(q),
+            .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
+            .goes_last = q->controller < partner->id});
+    if (wait_ms == NEVER_MS || b->stalemate_ms == 0)
+        b->stalemate_ms = wait_ms == NEVER_MS ? 0 : now_mono_ms();
+    bool gives_way = wait_ms != NEVER_MS && now_mono_ms() - b->stalemate_ms >= wait_ms;
+    if (gives_way && !b->gives_way)
+        log_warning("pair", "leaving the services to %s, which can do more for them",
+                    partner->name);
+    b->gives_way = gives_way;
 }
 
-static bool gives_way(const struct pair_beacons *b)
+void pair_beacons_on_reach(struct quorum *q, const Ephor__Reach *reach)
 {
-    return b->give_way_ms != 0 && now_mono_ms() >= b->give_way_ms;
+    const struct core *core = quorum_newest(q)->core;
+    const Ephor__ClusterMember *self = roster_find(engine_members(q->engine), q->controller);
+    if (core == NULL || self == NULL ||
+        core_find_node(core, reach->node) != controller_hosts_find_member(core, self))
+        return;
+    ephor__reach__free_unpacked(q->pair.beacons.own_reach, NULL);
+    q->pair.beacons.own_reach = message_copy(reach);
 }
 
 static struct beacon own_beacon(const struct quorum *q)
@@ -153,9 +150,8 @@ static struct beacon own_beacon(const struct quorum *q)
     engine_status(q->engine, &status);
     if (q->is_leading && !is_late(q, &status))
         own.rank = BEACON_QUORUM;
-    else if (is_sole_voter(q)
-                 ? !q->is_storage_ok
-                 : !is_able(q, &status) || has_lost_gateway(q) || gives_way(&q->pair.beacons))
+    else if (q->pair.beacons.gives_way ||
+             (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status) || has_lost_gateway(q)))
         own.rank = BEACON_UNABLE;
     else if (is_sole_voter(q))
         own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
@@ -210,9 +206,6 @@ static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed
         bool is_as_logged = own != NONE && holder != NONE && is_here == (holder == own);
         is_doubted |= is_here ? !is_as_logged : probed->vips[i] != EPHOR__VIP_ANSWER__VIP_SILENT;
         is_astray |= i < list.data_count && answers && !is_as_logged;
-        if (i >= list.data_count && holder != NONE &&
-            probed->vips[i] == EPHOR__VIP_ANSWER__VIP_SILENT)
-            q->pair.beacons.unserved_ms = probed->ended_ms;
     }
     q->pair.beacons.is_data_astray = is_astray;
     return is_doubted ? VACANCY_DOUBTED : VACANCY_SEEN;
@@ -221,8 +214,6 @@ static enum vacancy judge_vips(struct quorum *q, const Ephor__LinkProbed *probed
 static bool is_search_due(const struct quorum *q, int64_t now_ms)
 {
     const struct pair_beacons *b = &q->pair.beacons;
-    if (waits_beside_keeper(q) && now_ms - b->searched_ms >= SEARCH_AGAIN_MS)
-        return true;
     return !b->view.is_vacant && b->view.since_ms != 0 &&
            (now_ms - b->unsettled_ms < SEARCH_MS || now_ms - b->searched_ms >= SEARCH_AGAIN_MS);
 }
@@ -259,6 +250,17 @@ static void watch_block(struct quorum *q)
         b->blocked_ms = now_mono_ms();
 }
 
+/* Switches limit the rate of ARP, so every other beat is left out, unless a controller that runs
+ * could mistake lost beacons for silence, or this one needs the answer that it has just missed. */
+static bool is_beacon_due(const struct quorum *q)
+{
+    const struct beacon_view *view = &q->pair.beacons.view;
+    bool needs_answers = !is_sole_voter(q) || view->is_unproven;
+    return is_recent(q, view->received_ms) ||
+           now_mono_ms() - (needs_answers ? view->answered_ms : q->pair.probed_ms) >=
+               q->fresh_ms / 2;
+}
+
 void pair_beacons_work(struct quorum *q)
 {
     struct pair_beacons *b = &q->pair.beacons;
@@ -272,14 +274,14 @@ void pair_beacons_work(struct quorum *q)
         return;
     watch_proof(q);
     watch_block(q);
-    watch_stalemate(q);
+    watch_stalemate(q, &status);
     if (is_sole_voter(q) && !b->view.is_vacant) /* The pair may form before any probe has ended. */
         b->view.doubted_ms = now_mono_ms();
     bool is_alone = is_late(q, &status) && (is_sole_voter(q) || is_able(q, &status));
     if (is_alone || !roster_is_pair_for(engine_members(q->engine), q->controller))
         b->unanswered = 0;
-    if (is_alone || pair_gateway_is_test_due(q) || b->is_called ||
-        (q->is_leading && !b->view.is_vacant))
+    if (((is_alone || (q->is_leading && !b->view.is_vacant)) && is_beacon_due(q)) ||
+        gateway_test_is_due(q) || b->is_called)
         send_probe(q);
 }
 
@@ -308,10 +310,11 @@ static void on_beacon(struct quorum *q, const struct beacon *other)
     bool could_extend = b->view.outranked_ms == 0;
     if (other->cluster != own.cluster || other->controller == own.controller)
         return;
+    if (!is_recent(q, b->heard_ms))
+        outage_watch_on_beacon(q);
+    b->heard_ms = now_mono_ms();
     b->unanswered = 0;
     b->is_called |= own.rank == BEACON_QUORUM && other->rank != BEACON_QUORUM;
-    if (other->rank == BEACON_WAITING)
-        b->keeper_ms = now_mono_ms();
     if (other->rank == BEACON_OWNER && !is_sole_voter(q) && pair_beacons_describe_block(q) != NULL)
         q->left_out = (struct left_out){.by = other->controller, .told_ms = now_mono_ms()};
     if (other->rank == BEACON_OWNER)

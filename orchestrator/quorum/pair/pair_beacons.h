@@ -12,12 +12,12 @@ struct pair_beacons {
     int64_t rival_ms;     /* the last beacon of another owner; 0: there was none */
     int64_t searched_ms;  /* when the addresses were last asked for */
     int64_t unsettled_ms; /* when the gateway or a rival last gave a reason to ask for them */
-    int64_t keeper_ms;    /* the last beacon of a controller that does not go on alone */
-    int64_t unserved_ms;  /* when no machine last answered for a held address without data */
-    int64_t give_way_ms;  /* from when this one lets it; 0: it does not */
+    int64_t stalemate_ms; /* since when it has had a reason to give way; 0: It has none. */
     int64_t blocked_ms;   /* since when beacons are all that arrives; 0: they are not */
     int64_t takeover_ms;  /* of one that is up to date; 0: there was none in this run */
-    int64_t outbid_ms, tested_ms;
+    int64_t heard_ms, outbid_ms, tested_ms;
+    Ephor__Reach *own_reach; /* of its own node, which the log lacks without a leader */
+    bool gives_way;
     uint32_t unanswered; /* tests since the last beacon of another controller */
     bool is_called;      /* The leader has a beacon to answer. */
     bool is_data_astray; /* An address of a service with data is not where this log has it. */
@@ -26,6 +26,7 @@ struct pair_beacons {
 bool pair_beacons_are_used(const struct quorum *q);
 void pair_beacons_work(struct quorum *q);
 void pair_beacons_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
+void pair_beacons_on_reach(struct quorum *q, const Ephor__Reach *reach);
 void pair_beacons_take_over(struct quorum *q);
 int64_t pair_beacons_own_until_ms(const struct quorum *q); /* 0: it does not own the link */
 bool pair_beacons_have_proof(const struct quorum *q);      /* that the state machine waits for */

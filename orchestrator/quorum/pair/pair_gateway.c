@@ -4,16 +4,42 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
-
-#include <string.h>
 
 static bool is_strict(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
     return roster_is_pair_for(m, q->controller) && m->gateway[0] != '\0' && !m->uses_beacons;
+}
+
+static bool is_tested(const struct quorum *q)
+{
+    return is_strict(q) || pair_beacons_are_used(q) ||
+           engine_members(q->engine)->failed_gateway[0] != '\0';
+}
+
+/* A controller that has yet to apply an entry of this term may have missed a takeover. */
+bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status)
+{
+    return now_mono_ms() - status->proven_ms < q->fresh_ms && q->machine.term == status->term;
+}
+
+/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
+int64_t pair_gateway_late_ms(const struct quorum *q)
+{
+    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
+    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
+}
+
+void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
+{
+    probe->gateway = roster_gateway(engine_members(q->engine));
+    probe->wait_ms = (uint32_t)q->fresh_ms / 4;
+    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
+    q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
 }
 
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
@@ -26,22 +52,14 @@ int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
     return limit_ms < until_ms ? limit_ms : until_ms;
 }
 
-static void find_peer(const struct quorum *q, char host[TEXT_SIZE])
-{
-    const Ephor__Membership *m = engine_members(q->engine);
-    uint16_t port;
-    host[0] = '\0';
-    for (size_t i = 0; i < m->n_members; i++)
-        if (m->members[i]->id != q->controller && m->members[i]->kind == EPHOR__MEMBER_KIND__VOTER)
-            text_split_port(m->members[i]->address, host, TEXT_SIZE, &port);
-}
-
 static void send_probe(struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
     Ephor__LinkProbe probe = EPHOR__LINK_PROBE__INIT;
-    char peer[TEXT_SIZE], *vips[PROBED_VIPS_MAX];
-    find_peer(q, peer);
+    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
+    char peer[TEXT_SIZE] = "", *vips[PROBED_VIPS_MAX];
+    if (partner != NULL)
+        text_split_port(partner->address, peer, sizeof(peer), &(uint16_t){0});
     probe.peer = peer;
     probe.vips = vips;
     for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < PROBED_VIPS_MAX;
@@ -56,11 +74,14 @@ void pair_gateway_work(struct quorum *q)
 {
     struct pair *pair = &q->pair;
     struct engine_status status;
+    const Ephor__Membership *m = engine_members(q->engine);
     pair_beacons_work(q);
+    if (m->failed_gateway[0] != '\0' && gateway_test_is_due(q))
+        pair_gateway_send(q, &(Ephor__LinkProbe)EPHOR__LINK_PROBE__INIT);
+    if (!m->fences && !is_tested(q))
+        pair->problem[0] = pair->warning[0] = '\0';
     if (!is_strict(q)) {
         pair->gateway = (struct gateway_view){.connected_ms = 0};
-        if (!engine_members(q->engine)->fences && !pair_beacons_are_used(q))
-            pair->problem[0] = pair->warning[0] = '\0';
         return;
     }
     engine_status(q->engine, &status);
@@ -69,34 +90,8 @@ void pair_gateway_work(struct quorum *q)
         gateway_note_contact(&pair->gateway, status.proven_ms);
     bool is_late =
         pair->gateway.connected_ms != 0 && now_ms - status.proven_ms > pair_gateway_late_ms(q);
-    if (is_late || pair_gateway_is_test_due(q))
+    if (is_late || gateway_test_is_due(q))
         send_probe(q);
-}
-
-static void note_problem(struct quorum *q, const Ephor__LinkProbed *probed)
-{
-    char problem[TEXT_SIZE];
-    text_sanitize(problem, sizeof(problem), probed->problem, strlen(probed->problem));
-    if (problem[0] == '\0' && !probed->gateway_answers)
-        text_format(problem, sizeof(problem), "%s does not answer",
-                    engine_members(q->engine)->gateway);
-    if (problem[0] == '\0' && pair_beacons_are_lost(q))
-        text_copy(problem, sizeof(problem),
-                  "the network drops the beacons of the other controller; set it with --strict");
-    /* One lost answer is no problem. */
-    if (problem[0] == '\0') {
-        q->pair.warning[0] = '\0';
-    } else if (q->pair.problem[0] != '\0' && q->pair.warning[0] == '\0') {
-        text_format(q->pair.warning, sizeof(q->pair.warning),
-                    "the tie-breaker does not work, so %s: %s",
-                    probed->gateway_answers && pair_beacons_are_lost(q)
-                        ? "both machines serve if they lose contact"
-                        : "addresses expire if either machine fails",
-                    problem);
-        log_warning("pair", "%s", q->pair.warning);
-    }
-    q->pair.is_gateway_silent = !probed->gateway_answers;
-    text_copy(q->pair.problem, sizeof(q->pair.problem), problem);
 }
 
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
@@ -110,8 +105,8 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
     bool was_connected = view->connected_ms != 0;
     if (probe.asked_ms < 0 || probe.asked_ms > probe.ended_ms || probe.ended_ms > now_mono_ms())
         return;
-    if (probe.asked_ms > 0 && (is_strict(q) || pair_beacons_are_used(q)))
-        note_problem(q, probed);
+    if (probe.asked_ms > 0 && is_tested(q))
+        gateway_test_note(q, probed);
     if (pair_beacons_are_used(q))
         pair_beacons_on_probed(q, probed);
     if (!is_strict(q) || probe.asked_ms == 0 || probed->beacon.len > 0)

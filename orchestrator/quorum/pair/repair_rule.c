@@ -125,28 +125,3 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
         return false;
     return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
 }
-
-/* A keeper neither ends a move, nor restores an address that the log has as lost. */
-static bool awaits_leader(const struct core *core, const struct service *s)
-{
-    bool is_lost = s->vips != NONE;
-    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
-        is_lost &= core_vip(core, i)->phase == VIP_LOST;
-    return is_lost || (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
-}
-
-/* The other controller may reach no node but its own, so whatever serves has to be there. */
-bool repair_should_give_way(const struct core *core, int32_t own, int32_t other, bool sees_failure)
-{
-    bool needs_leader = sees_failure;
-    for (int32_t i = 0; i < core_service_count(core); i++) {
-        const struct service *s = core_service(core, i);
-        bool is_stuck = awaits_leader(core, s) && repair_is_stateless(core, i);
-        needs_leader |= is_stuck;
-        for (int32_t m = s->member_first; m < s->member_first + s->member_count; m++)
-            if (!is_stuck && !s->is_observed && core_is_active(core, m) &&
-                core_member(core, m)->node != other)
-                return false;
-    }
-    return needs_leader && own != NONE && other != NONE;
-}

@@ -23,8 +23,4 @@ bool repair_may_restore(const struct keeper *keeper, int32_t vip);
 bool repair_may_restart(const struct keeper *keeper, int32_t check, int64_t age_ms,
                         const struct budget *own);
 
-/* Two keepers that hear each other's beacons cannot move anything. Returns whether the one on node
- * `own` should let the one on `other` go on alone. `sees_failure` is about any active member. */
-bool repair_should_give_way(const struct core *core, int32_t own, int32_t other, bool sees_failure);
-
 #endif

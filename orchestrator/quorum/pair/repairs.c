@@ -14,7 +14,8 @@
 enum {
     ELECTION_MS = 1000, /* A restart waits so long for a leader, which has more evidence. */
     BEGIN_MS = 3000,    /* A restart that has not begun by then is too late. */
-    HANG_MS = 5000,     /* A person may have taken a machine that hung for so long to be off. */
+    FAILURE_MS = 1500,
+    HANG_MS = 5000, /* A person may have taken a machine that hung for so long to be off. */
 };
 
 /* These numbers are above those of the core, and below those of pair_fence.c. */
@@ -153,9 +154,6 @@ static void restart(struct quorum *q, const struct keeper *keeper, int32_t check
     int64_t now_ms = now_mono_ms();
     for (uint32_t i = 0; i < own.count; i++)
         own.at_ms[i] += keeper->at_ms - now_ms;
-    if (!s->is_observed && check_has_power(core_check(core, check)) &&
-        core_is_active(core, core_check(core, check)->target))
-        r->failed_ms = now_ms;
     if (!obeys(r, node) || !repair_may_restart(keeper, check, age_ms, &own))
         return;
     repair = repair_log_add(&r->log, "", service_name(s), node);
@@ -186,13 +184,30 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
     if (failed->policy_index != quorum_newest(q)->policy_index ||
         failed->n_ages_ms != failed->n_checks)
         return;
+    for (size_t i = 0; i < failed->n_checks; i++)
+        if (failed->checks[i] >= quorum_newest(q)->core->shape.checks || failed->ages_ms[i] < 0)
+            return;
+    if (failed->n_checks > 0) {
+        ephor__failed_checks__free_unpacked(q->repairs.failed, NULL);
+        q->repairs.failed = message_copy(failed);
+        q->repairs.failed_ms = now_mono_ms();
+    }
     for (size_t i = 0; i < failed->n_checks && may_begin_restart(q); i++) {
         const struct keeper keeper = describe_keeper(q);
         int32_t check = (int32_t)failed->checks[i];
-        if (failed->checks[i] < keeper.newest->shape.checks && failed->ages_ms[i] >= 0 &&
-            core_check(keeper.newest, check)->scope == SCOPE_MEMBER)
+        if (core_check(keeper.newest, check)->scope == SCOPE_MEMBER)
             restart(q, &keeper, check, failed->ages_ms[i]);
     }
+}
+
+/* A keeper that gives way asks for them no longer, so they count for a while. */
+const Ephor__FailedChecks *repairs_find_failed_checks(const struct quorum *q)
+{
+    const struct repairs *r = &q->repairs;
+    return r->failed != NULL && r->failed->policy_index == quorum_newest(q)->policy_index &&
+                   now_mono_ms() - r->failed_ms < FAILURE_MS
+               ? r->failed
+               : NULL;
 }
 
 static struct repair *find_restart(const struct repairs *r)
@@ -297,6 +312,8 @@ void repairs_work(struct quorum *q)
 void repairs_close(struct repairs *r)
 {
     repair_log_close(&r->log);
+    ephor__failed_checks__free_unpacked(r->failed, NULL);
+    r->failed = NULL;
     ephor__lead_heard__free_unpacked(r->heard, NULL);
     r->heard = NULL;
 }

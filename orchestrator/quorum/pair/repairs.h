@@ -23,8 +23,9 @@ struct repairs {
     int64_t since_ms;        /* of that term */
     bool is_current;         /* see struct keeper */
     int64_t beat_ms;
-    int64_t failed_ms; /* when an active member was last reported as failing */
-    uint64_t index;    /* The log has ended here since index_ms. */
+    Ephor__FailedChecks *failed; /* as they were reported at failed_ms */
+    int64_t failed_ms;
+    uint64_t index; /* The log has ended here since index_ms. */
     int64_t index_ms;
 };
 
@@ -32,6 +33,7 @@ void repairs_close(struct repairs *repairs);
 void repairs_work(struct quorum *q); /* at each beat */
 void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *failed);
+const Ephor__FailedChecks *repairs_find_failed_checks(const struct quorum *q); /* or NULL */
 
 /* Returns false if the outcome is not that of a repair. */
 bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);

@@ -117,6 +117,10 @@ const char *takeover_find_obstacle(const struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
+    int64_t outranked_ms = q->pair.beacons.view.outranked_ms;
+    if (outranked_ms != 0 && now_mono_ms() - outranked_ms < 2 * q->fresh_ms)
+        return "the other controller runs and goes on alone, so a takeover would change nothing; "
+               "restore the connection between the two, or switch that machine off";
     if (has_leader(q, &status))
         return "the cluster has a leader, so there is nothing to take over; to move a service, "
                "use 'ephorctl failover'";

@@ -115,6 +115,7 @@ static void take_proposal(struct peer *peer, const Ephor__Propose *propose)
     if (fact->body_case == EPHOR__FACT__BODY_REACH) {
         note_own_host(q, fact->reach);
         pair_fence_on_reach(q, fact->reach);
+        pair_beacons_on_reach(q, fact->reach);
     }
     /* The outcome of a tie-breaker or a repair is no fact, because the core has not ordered it. */
     if (fact->body_case == EPHOR__FACT__BODY_OUTCOME &&

@@ -1,9 +1,11 @@
 #include "orchestrator/quorum/policy/new_features.h"
 
 #include "orchestrator/base/lease_name.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/service_settings.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/machine/policy/policy_pack.h"
+#include "orchestrator/machine/policy/policy_source.h"
 #include "orchestrator/machine/policy/policy_walk.h"
 
 #include <string.h>
@@ -36,8 +38,23 @@ static const char *find_new_vip_feature(const Ephor__Vip *vip)
     return vip->ports != NULL ? "the ports of a VIP" : NULL;
 }
 
-const char *new_features_find(const ProtobufCBinaryData *bytes)
+static bool follows_routes(const ProtobufCBinaryData *bytes)
 {
+    struct policy_counts counts;
+    Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
+    bool has_one = false;
+    for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
+        has_one |= lease_follows_route(policy->vips[i]->interface);
+    ephor__policy__free_unpacked(policy, NULL);
+    return has_one;
+}
+
+const char *new_features_find(const ProtobufCBinaryData *bytes, uint32_t rules)
+{
+    if (rules < RULES_CARRIER && follows_routes(bytes))
+        return "a VIP without an interface";
+    if (rules >= RULES_SOURCE)
+        return NULL;
     if (bytes->len > POLICY_PLAIN_MAX)
         return "a policy of this size";
     if (has_share(bytes))

@@ -101,8 +101,7 @@ static bool judge(const struct quorum *q, const Ephor__PolicyAdopted *adopted, b
     if (core == NULL && !is_trial && !is_large)
         return true; /* The supervisor has validated it, and there is no state that it could harm.
                       */
-    const char *feature =
-        core != NULL && core->rules < RULES_SOURCE ? new_features_find(&adopted->policy) : NULL;
+    const char *feature = core != NULL ? new_features_find(&adopted->policy, core->rules) : NULL;
     if (feature != NULL) {
         text_format(refusal, LINE_SIZE, "%s can be applied once all controllers have this version",
                     feature);

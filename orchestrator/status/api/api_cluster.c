@@ -2,6 +2,7 @@
 #include "orchestrator/status/api/api.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/consensus/roster.h"
 #include "orchestrator/status/observer_links.h"
 
 static const char *kind_name(Ephor__MemberKind kind)
@@ -161,9 +162,10 @@ static void write_tie_breaker(struct jsonw *w, const Ephor__Membership *m)
     if (m == NULL)
         return;
     jsonw_object(w, "tie_breaker");
-    jsonw_text(w, "gateway", m->gateway);
+    jsonw_text(w, "gateway", roster_gateway(m));
     jsonw_bool(w, "fence", m->fences);
     jsonw_bool(w, "strict", m->gateway[0] != '\0' && !m->uses_beacons);
+    jsonw_bool(w, "set_aside", m->failed_gateway[0] != '\0');
     jsonw_object_end(w);
 }
 
@@ -174,9 +176,11 @@ static void write_pair(struct jsonw *w, const Ephor__FeedState *state)
         return;
     jsonw_object(w, "pair");
     jsonw_bool(w, "taken_over", m->alone_wall_ms != 0);
+    jsonw_text(w, "role", state->pair_role);
+    jsonw_text(w, "role_reason", state->pair_role_reason);
     jsonw_bool(w, "keeping", state->keeping);
     jsonw_bool(w, "blocked", state->hears_partner);
-    jsonw_text(w, "gateway", m->gateway);
+    jsonw_text(w, "gateway", roster_gateway(m));
     jsonw_bool(w, "fence", m->fences);
     jsonw_text(w, "tie_breaker_problem", state->tie_breaker_problem);
     jsonw_object_end(w);

@@ -3,11 +3,13 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/questions.h"
 #include "orchestrator/core/replication/replication.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
 #include "orchestrator/core/verdicts/election.h"
 #include "orchestrator/core/verdicts/partial.h"
@@ -221,7 +223,7 @@ static void append_lost_vip(const struct view *view, int32_t service, struct pro
     int32_t i = view_lost_vip(view->core, service);
     const struct vip *vip = i == NONE ? NULL : core_vip(view->core, i);
     char text[2 * LINE_SIZE], why[LINE_SIZE];
-    if (vip == NULL || bgp_vip_fault(view->core, vip) != NULL)
+    if (vip == NULL || route_vip_fault(view->core, vip) != NULL)
         return;
     int32_t check = vip_is_unpublished(vip) ? NONE : view_main_check(view->core, vip->checks);
     if (view->core->at_ms >= vip_expiry_ms(view->core, vip))
@@ -251,10 +253,18 @@ static void append_unannounced(const struct view *view, const struct service *s,
 {
     for (int32_t i = s->vips; i != NONE; i = core_vip(view->core, i)->next) {
         const struct vip *vip = core_vip(view->core, i);
-        const char *fault = bgp_vip_fault(view->core, vip), *doubt = bgp_vip_doubt(view->core, vip);
+        const char *fault = route_vip_fault(view->core, vip),
+                   *doubt = bgp_vip_doubt(view->core, vip);
         char text[2 * LINE_SIZE];
         if (fault == NULL && doubt == NULL)
             continue;
+        if (carrier_is_missing(view->core,
+                               dependency_member_on(view->core, vip->service, vip->holder))) {
+            text_format(text, sizeof(text), _("clients cannot reach it on %s: %s"),
+                        view_node_name(view, vip->holder), fault);
+            append(problem, text);
+            return;
+        }
         text_format(text, sizeof(text), _("%s does not announce %s: %s"),
                     view_node_name(view, vip->holder), vip->address, fault != NULL ? fault : doubt);
         append(problem, text);

@@ -2,6 +2,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/stop_request.h"
@@ -86,7 +87,7 @@ int32_t view_find_conflict(const struct view *view, int32_t service)
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
         if (vip->phase != VIP_HELD || vip_is_missing(core, vip) ||
-            core->at_ms >= vip_expiry_ms(core, vip) || bgp_vip_fault(core, vip) != NULL)
+            core->at_ms >= vip_expiry_ms(core, vip) || route_vip_fault(core, vip) != NULL)
             return NONE;
         for (int32_t c = vip->checks; c != NONE; c = core_check(core, c)->next) {
             struct diagnosis diagnosis;

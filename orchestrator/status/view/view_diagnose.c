@@ -1,9 +1,10 @@
 /* What is wrong with a thing: what the core says, and what only this controller knows. */
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
-#include "orchestrator/core/addresses/bgp.h"
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/stop_request.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/tally.h"
@@ -295,11 +296,14 @@ void view_diagnose_vip(const struct view *view, int32_t i, struct diagnosis *dia
         vip->holder == NONE ? _("no node") : view_node_name(view, vip->holder), vip->address);
 }
 
-static void diagnose_unannounced(struct diagnosis *diagnosis)
+static void diagnose_route(const struct core *core, const struct vip *vip,
+                           struct diagnosis *diagnosis)
 {
     diagnosis->kind = DIAGNOSIS_NETWORK;
     text_copy(diagnosis->next, sizeof(diagnosis->next),
-              _("check the sessions and export filters of BIRD or FRR on that node"));
+              carrier_is_missing(core, dependency_member_on(core, vip->service, vip->holder))
+                  ? _("check 'ip link' on that node, its cable and its port of the switch")
+                  : _("check the sessions and export filters of BIRD or FRR on that node"));
 }
 
 static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
@@ -307,8 +311,8 @@ static void diagnose_lost_vip(const struct view *view, const struct vip *vip,
 {
     if (vip->holder != NONE && node_is_unreachable(core_node(view->core, vip->holder)))
         view_diagnose_reach(view, vip->holder, diagnosis);
-    else if (bgp_vip_fault(view->core, vip) != NULL)
-        diagnose_unannounced(diagnosis);
+    else if (route_vip_fault(view->core, vip) != NULL)
+        diagnose_route(view->core, vip, diagnosis);
     else if (vip_is_down(view->core, vip))
         view_diagnose_check(view, tally_worst(view->core, vip->checks), diagnosis);
 }

@@ -1,0 +1,78 @@
+#include "orchestrator/quorum/pair/give_way.h"
+
+#include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/quorum/pair/repair_rule.h"
+
+#include <string.h>
+
+enum {
+    IDLE_MS = 500, /* It has nothing to lose, and must not be the one that is left. */
+    UNFIT_MS = 1200,
+    FAILING_MS = 4000, /* A restart in place comes first. */
+    STUCK_MS = 2500,
+};
+
+static bool is_cut_off(const struct stalemate *s, const struct service *service)
+{
+    for (int32_t i = service->vips; i != NONE && s->reach != NULL; i = core_vip(s->core, i)->next)
+        for (size_t k = 0; k < s->reach->n_unlinked; k++)
+            if (strcmp(s->reach->unlinked[k], core_vip(s->core, i)->name) == 0)
+                return true;
+    return s->reach != NULL && !s->reach->reachable;
+}
+
+static bool is_failing(const struct stalemate *s, int32_t member)
+{
+    for (size_t i = 0; s->failed != NULL && i < s->failed->n_checks; i++) {
+        const struct check *check = core_check(s->core, (int32_t)s->failed->checks[i]);
+        if (check->scope == SCOPE_MEMBER && check->target == member && check_has_power(check))
+            return true;
+    }
+    return s->is_leading && core_member(s->core, member)->verdict == STATE_CRITICAL;
+}
+
+/* A keeper neither ends a move, nor restores an address that the log has as lost. */
+static bool awaits_leader(const struct core *core, const struct service *s)
+{
+    bool is_lost = s->vips != NONE;
+    for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
+        is_lost &= core_vip(core, i)->phase == VIP_LOST;
+    return is_lost || (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
+}
+
+/* The other controller may reach no node but its own, so nothing may serve on any other. The
+ * remaining question is what giving way would gain. */
+int64_t give_way_after_ms(const struct stalemate *s)
+{
+    const struct core *core = s->core;
+    bool is_unfit = false, has_failed = false, is_stuck = false, could_serve = false;
+    if (s->own == NONE || s->other == NONE)
+        return NEVER_MS;
+    for (int32_t i = 0; i < core_service_count(core); i++) {
+        const struct service *service = core_service(core, i);
+        bool is_stateless = repair_is_stateless(core, i), is_cut = is_cut_off(s, service);
+        bool is_moving = !s->is_leading && is_stateless && awaits_leader(core, service);
+        is_stuck |= is_moving;
+        for (int32_t k = 0; k < service->member_count && !service->is_observed; k++) {
+            int32_t member = service->member_first + k, node = core_member(core, member)->node;
+            could_serve |= node == s->own && !is_cut;
+            if (is_moving || !core_is_active(core, member))
+                continue;
+            if (node == s->other)
+                is_stuck |= !s->is_leading && s->reaches_holders && is_failing(s, member);
+            else if (node == s->own && is_cut)
+                is_unfit = true;
+            else if (node == s->own && is_stateless && is_failing(s, member))
+                has_failed = true;
+            else
+                return NEVER_MS;
+        }
+    }
+    int64_t wait_ms = has_failed     ? FAILING_MS
+                      : is_unfit     ? UNFIT_MS
+                      : !could_serve ? IDLE_MS
+                      : is_stuck     ? STUCK_MS << s->goes_last
+                                     : NEVER_MS;
+    return wait_ms != NEVER_MS && s->goes_last ? wait_ms + IDLE_MS : wait_ms;
+}
