@@ -4,6 +4,7 @@
 #include "orchestrator/build_id.h"
 #include "orchestrator/config/credentials.h"
 #include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/listen_addresses.h"
 #include "orchestrator/supervisor/file_access.h"
 #include "orchestrator/supervisor/secrets.h"
 #include "orchestrator/supervisor/supervisor.h"
@@ -129,6 +130,8 @@ static bool check_files(const struct conf *conf)
     struct errbuf warning;
     if (file_access_exposes_log(conf_local(conf), &warning))
         fprintf(stderr, "warning: %s\n", warning.text);
+    if (conf_lacks_address(conf_local(conf), &warning))
+        fprintf(stderr, "warning: %s; ephord would wait for it\n", warning.text);
     buf_init(&lines, 1 << 20);
     file_access_check(conf, FILE_ACCESS_BEFORE_START, &lines);
     fputs(buf_string(&lines), stderr);

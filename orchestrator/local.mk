@@ -11,7 +11,7 @@ libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/file_access.c orchestrator/supervisor/file_access.h \
 	orchestrator/supervisor/token_watch.c \
 	orchestrator/supervisor/file_stamp.h orchestrator/supervisor/key_watch.c \
-	orchestrator/supervisor/listeners.c \
+	orchestrator/supervisor/address_wait.c orchestrator/supervisor/listeners.c \
 	orchestrator/supervisor/logins.c \
 	orchestrator/supervisor/names.c \
 	orchestrator/supervisor/offer.c \

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libconf.a
 libconf_a_SOURCES = \
 	orchestrator/config/config.c orchestrator/config/config.h \
 	orchestrator/config/credentials.c orchestrator/config/credentials.h \
+	orchestrator/config/listen_addresses.c orchestrator/config/listen_addresses.h \
 	orchestrator/config/file_kinds.c orchestrator/config/file_kinds.h \
 	orchestrator/config/dump.c \
 	orchestrator/config/users.c \

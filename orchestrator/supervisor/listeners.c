@@ -5,6 +5,7 @@
 
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/listen_addresses.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -95,18 +96,11 @@ static int open_each(struct supervisor *s, const struct conf_listen *list, uint3
  * cluster knows it by a name. Nobody connects to an observer. */
 static int open_cluster(struct supervisor *s, struct errbuf *e)
 {
-    const char *address = s->cluster.self.address;
-    const char *colon = strrchr(address, ':');
-    struct conf_listen at = {.port = 0};
+    struct conf_listen at;
     struct sockaddr_storage parsed;
-    int64_t port = 0;
     if (!s->has_cluster || supervisor_observes(s))
         return ERR_OK;
-    text_parse_int(colon + 1, 1, 65535, &port);
-    at.port = (uint16_t)port;
-    bool is_bracketed = address[0] == '[';
-    text_format(at.address, sizeof(at.address), "%.*s", (int)(colon - address) - 2 * is_bracketed,
-                address + is_bracketed);
+    conf_split_cluster_address(s->cluster.self.address, &at);
     bool is_name = make_address(&at, &parsed) == 0;
     if (is_name)
         text_copy(at.address, sizeof(at.address), "::");
@@ -118,10 +112,8 @@ static int open_cluster(struct supervisor *s, struct errbuf *e)
     if (fd < 0)
         return err_set(e, ERR_EXISTS,
                        "cannot listen for other controllers on %s port %u, which cluster.json "
-                       "names: %s%s",
-                       at.address, at.port, strerror(errno),
-                       errno == EADDRNOTAVAIL ? "; if the address has changed, see operations.md"
-                                              : "");
+                       "names: %s",
+                       at.address, at.port, strerror(errno));
     add_listener(s, fd, "cluster", false);
     return ERR_OK;
 }
@@ -138,7 +130,7 @@ static void make_directory_of(const char *path)
     }
 }
 
-static int open_local(struct supervisor *s, struct errbuf *e)
+int listeners_open_ctl(const struct supervisor *s, struct errbuf *e)
 {
     const struct conf_local *local = conf_local(s->conf);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -152,8 +144,16 @@ static int open_local(struct supervisor *s, struct errbuf *e)
                 local->ctl_socket, strerror(errno));
         if (fd >= 0)
             close(fd);
-        return ERR_IO;
+        return -1;
     }
+    return fd;
+}
+
+static int open_local(struct supervisor *s, struct errbuf *e)
+{
+    int fd = listeners_open_ctl(s, e);
+    if (fd < 0)
+        return ERR_IO;
     add_listener(s, fd, "ctl", true);
     return ERR_OK;
 }

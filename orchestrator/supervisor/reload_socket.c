@@ -60,6 +60,10 @@ static void on_client(void *data, int events)
         reload_answer_client(fd, EX_UNAVAILABLE, "", "not reloaded, because ephord is stopping");
         return;
     }
+    if (s->wait_reason[0] != '\0') {
+        reload_answer_client(fd, EX_UNAVAILABLE, "not reloaded: ", s->wait_reason);
+        return;
+    }
     if (r->client_count == RELOAD_CLIENTS_MAX) { /* The oldest one has probably given up. */
         reload_answer_client(r->clients[0], EX_TEMPFAIL, "",
                              "the file was read again in the meantime");
@@ -91,6 +95,7 @@ void reload_socket_close(struct supervisor *s)
     while (r->client_count > 0)
         close(r->clients[--r->client_count]);
     watch_free(r->watch);
+    r->watch = NULL;
     if (r->fd >= 0)
         close(r->fd);
 }

@@ -40,6 +40,8 @@ static void on_signal(void *data, int signo)
     if (signo == SIGCHLD) {
         children_reap(s);
         supervisor_end_if_gone(s);
+    } else if (signo == SIGHUP && s->wait_reason[0] != '\0') {
+        log_error("reload", "not reloaded: %s", s->wait_reason);
     } else if (signo == SIGHUP) {
         supervisor_apply(s, NULL);
     } else if (s->is_stopping) {
@@ -164,6 +166,16 @@ static int exit_status_of(int err)
     return err == ERR_NOT_FOUND ? EXIT_CONFIG : EXIT_CANNOT_CREATE;
 }
 
+static int watch_signals(struct supervisor *s)
+{
+    static const int signals[] = {SIGCHLD, SIGHUP, SIGTERM, SIGINT};
+    signal(SIGPIPE, SIG_IGN);
+    for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+        if (loop_on_signal(s->loop, signals[i], on_signal, s) != ERR_OK)
+            return ERR_IO;
+    return ERR_OK;
+}
+
 static int prepare(struct supervisor *s, struct errbuf *e)
 {
     int err = choose_users(s, e);
@@ -174,7 +186,12 @@ static int prepare(struct supervisor *s, struct errbuf *e)
     if (err == ERR_OK)
         err = reload_open_cluster(s, e);
     if (err == ERR_OK)
-        err = listeners_open(s, e);
+        err = watch_signals(s);
+    if (err == ERR_OK)
+        err = address_wait_run(s, e);
+    if (err != ERR_OK || s->is_stopping)
+        return err;
+    err = listeners_open(s, e);
     if (err != ERR_OK)
         return err;
     s->results_fd = results_create();
@@ -188,26 +205,12 @@ static int prepare(struct supervisor *s, struct errbuf *e)
     return ERR_OK;
 }
 
-static int watch_signals(struct supervisor *s)
-{
-    static const int signals[] = {SIGCHLD, SIGHUP, SIGTERM, SIGINT};
-    signal(SIGPIPE, SIG_IGN);
-    for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
-        if (loop_on_signal(s->loop, signals[i], on_signal, s) != ERR_OK)
-            return ERR_IO;
-    return ERR_OK;
-}
-
 static void run_loop(struct supervisor *s)
 {
-    struct timer *watchdog = timer_new(s->loop, on_watchdog, s);
     s->watch = timer_new(s->loop, on_watch, s);
-    s->stop_limit = timer_new(s->loop, supervisor_on_stop_limit, s);
-    PRE(watchdog != NULL && s->watch != NULL && s->stop_limit != NULL);
+    PRE(s->watch != NULL);
     timer_set_slack(s->watch, WATCH_MS / 4);
     timer_start(s->watch, WATCH_MS, WATCH_MS);
-    if (s->notify.watchdog_ms > 0)
-        timer_start(watchdog, 0, s->notify.watchdog_ms);
     key_watch_reset(s);
     token_watch_reset(s);
     children_init(s);
@@ -217,9 +220,26 @@ static void run_loop(struct supervisor *s)
     reload_socket_close(s);
     logins_close(s);
     children_close(s);
-    timer_free(watchdog);
     timer_free(s->watch);
+}
+
+/* These timers also serve while ephord waits for an address. */
+static int prepare_and_run(struct supervisor *s, struct errbuf *e)
+{
+    struct timer *watchdog = timer_new(s->loop, on_watchdog, s);
+    s->stop_limit = timer_new(s->loop, supervisor_on_stop_limit, s);
+    PRE(watchdog != NULL && s->stop_limit != NULL);
+    if (s->notify.watchdog_ms > 0)
+        timer_start(watchdog, 0, s->notify.watchdog_ms);
+    int err = prepare(s, e);
+    if (err == ERR_OK && !s->is_stopping) {
+        offer_check_access(s, s->conf);
+        conf_settle(s->conf);
+        run_loop(s);
+    }
+    timer_free(watchdog);
     timer_free(s->stop_limit);
+    return err;
 }
 
 int supervisor_run(struct conf *conf, const char *conf_path, const char *build)
@@ -237,16 +257,9 @@ int supervisor_run(struct conf *conf, const char *conf_path, const char *build)
     privileges_raise_session();
     notify_init(&s->notify);
     s->loop = loop_new();
-    int err = s->loop == NULL ? ERR_NOMEM : prepare(s, &e);
-    if (err == ERR_OK)
-        err = watch_signals(s);
-    if (err == ERR_OK) {
-        offer_check_access(s, conf);
-        conf_settle(conf);
-        run_loop(s);
-    } else {
+    int err = s->loop == NULL ? ERR_NOMEM : prepare_and_run(s, &e);
+    if (err != ERR_OK)
         log_error("start", "%s", e.text);
-    }
     listeners_close(s);
     loop_free(s->loop);
     notify_close(&s->notify);

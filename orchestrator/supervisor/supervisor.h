@@ -98,6 +98,7 @@ struct supervisor {
     uint32_t checkers; /* among them, or of a witness; the same until it ends */
     struct listener listeners[LISTENERS_MAX];
     uint32_t listener_count;
+    char wait_reason[ERR_TEXT_SIZE]; /* It names the address that is awaited, or is "". */
     int results_fd;
     int lock_fd;
     struct timer *watch; /* every second: are the children alive */
@@ -203,7 +204,11 @@ void offer_share(struct supervisor *supervisor, int fd); /* the policy in force;
 
 /* listeners.c */
 int listeners_open(struct supervisor *supervisor, struct errbuf *e);
+int listeners_open_ctl(const struct supervisor *s, struct errbuf *e); /* a descriptor, or -1 */
 void listeners_close(struct supervisor *supervisor);
+
+/* address_wait.c. It returns when this machine has all addresses, or with is_stopping. */
+int address_wait_run(struct supervisor *s, struct errbuf *e);
 
 /* setup.c */
 void setup_find_operators(struct supervisor *supervisor); /* once for each configuration */

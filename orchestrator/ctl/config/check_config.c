@@ -3,6 +3,7 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/credentials.h"
 #include "orchestrator/config/expand/profile.h"
+#include "orchestrator/config/listen_addresses.h"
 #include "orchestrator/core/addresses/lease_times.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/ctl/setup/system.h"
@@ -106,6 +107,16 @@ static void check_canaries(const struct conf *conf, struct conf_report *report)
                "warning: local.canaries: %s; with shared disks, a controller that runs on a node "
                "needs a canary to notice that it has lost the network\n",
                local->canary_count == 0 ? "is empty" : "this machine has no gateway");
+    report->warning_count++;
+}
+
+/* This is no error, because the file may be meant for another machine. */
+static void check_listen_addresses(const struct conf *conf, struct conf_report *report)
+{
+    struct errbuf e;
+    if (!conf_lacks_address(conf_local(conf), &e))
+        return;
+    buf_format(&report->warnings, "warning: %s; ephord would wait for it\n", e.text);
     report->warning_count++;
 }
 
@@ -229,6 +240,7 @@ int check_config(const struct ctl *ctl)
         check_receivers(conf, &report);
         conf_check_credentials(conf_local(conf), warn_of_credential, &report);
         check_canaries(conf, &report);
+        check_listen_addresses(conf, &report);
         check_address_counts(conf, &report);
     }
     if (report.error_count > 0) {

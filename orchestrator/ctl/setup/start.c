@@ -1,6 +1,7 @@
 #include "orchestrator/ctl/setup/start.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/listen_addresses.h"
 #include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -146,6 +147,11 @@ int start_daemon(const struct ctl *ctl, const struct conf *conf, bool is_new, bo
 {
     bool is_running = holds(ctl, "/api/v1/cluster", NULL);
     int code = CTL_OK;
+    struct errbuf e;
+    if ((!is_running || needs_restart) && conf_lacks_address(conf_local(conf), &e)) {
+        out_error("%s; add the address or correct it, and repeat this command", e.text);
+        return CTL_FAILED;
+    }
     if (is_new && !is_running && !try_checks(ctl, conf))
         return CTL_FAILED;
     if (!is_running || needs_restart)
