@@ -4,6 +4,7 @@
 
 #include "orchestrator/base/zone.h"
 #include "orchestrator/config/schema/format.h"
+#include "orchestrator/ctl/setup/tie_breaker.h"
 #include "orchestrator/machine/hours.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/cluster_files.h"
@@ -159,12 +160,12 @@ static bool has_engine(const struct ctl *ctl, const json_t *cluster, const char 
 bool ensure_has_tie_breaker(const struct ctl *ctl, const json_t *cluster, const char *wanted)
 {
     const json_t *has = cluster_find_tie_breaker(cluster);
-    char one[ADDRESS_SIZE], other[ADDRESS_SIZE];
+    char bare[ADDRESS_SIZE], one[ADDRESS_SIZE], other[ADDRESS_SIZE];
     if (ctl->setup.is_strict && json_is_false(json_object_get(has, "strict")))
         return false;
     if (has_text(has, "gateway", ""))
         return has != NULL && strcmp(wanted, json_flag(has, "fence") ? "fence" : "none") == 0;
-    return conf_format_address(wanted, one) &&
+    return conf_format_address(tie_breaker_drop_zone(wanted, bare), one) &&
            conf_format_address(json_text(has, "gateway"), other) && strcmp(one, other) == 0;
 }
 

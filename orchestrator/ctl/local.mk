@@ -143,6 +143,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/reach.c orchestrator/ctl/setup/reach.h \
 	orchestrator/ctl/setup/setup.c \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
+	orchestrator/ctl/setup/tie_breaker.c orchestrator/ctl/setup/tie_breaker.h \
 	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h
 ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(JANSSON_LIBS) \
 	$(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \

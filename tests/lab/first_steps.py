@@ -96,7 +96,7 @@ def setup_makes_a_cluster_without_a_terminal(lab: Lab) -> None:
     lab.client_reaches("n2", 40)
 
 
-@scenario(tier="slow", controllers=2, settle=False, seconds=10)
+@scenario(tier="slow", controllers=2, settle=False, seconds=25)
 def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     cluster: Any = lab.cluster
     c1, c2 = cluster.all
@@ -104,6 +104,14 @@ def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     wanted = (*SERVICE, *CONTROLLERS[:4], "--yes", "--tie-breaker", "10.77.0.12")
     claim("two or three controllers" in set_up(lab, c1, 2, *SERVICE, *wanted[-3:]), "one needs no tie-breaker")
     claim("not an IP address" in set_up(lab, c1, 2, *wanted[:-1], "router"), "a name was accepted")
+    files = sorted(os.listdir(lab.dir))
+    for gateway, why in (("192.0.2.1", "nor its default router"), ("fe80::9%eth0", "nor its default router"),
+                         ("10.77.0.1", "an address of this machine"), ("10.77.0.9", "does not answer ARP on eth0")):
+        said = set_up(lab, c1, 1, *wanted[:-1], gateway)
+        claim(why in said and "--tie-breaker none" in said, said)
+    claim("lacks the address 10.77.0.8" in set_up(lab, c1, 1, "--controller", "c0=10.77.0.8", *wanted), "a typo")
+    claim("cannot work" in set_up(lab, c1, 0, *wanted[:-1], "192.0.2.1", "--dry-run"), "the dry run does not warn")
+    claim(sorted(os.listdir(lab.dir)) == files, "something was written")
     claim("ephorctl cluster takeover" in set_up(lab, c1, 1, *wanted[:-2]), "the choice was not explained")
     claim("ephorctl cluster takeover" not in set_up(lab, c1, 1, *wanted), "the choice was made already")
     for node in ("n1", "n2"):
@@ -117,6 +125,16 @@ def setup_makes_a_pair_with_a_tie_breaker(lab: Lab) -> None:
     wait_for("c2 has the tie-breaker",
              lambda: "The tie-breaker is the gateway 10.77.0.12." in c2.ctl("cluster", "status", check=False).stdout)
     claim('retry = "150ms"' in c1.ctl("config", "show").stdout, "one controller alone would be slow to confirm")
+    set_up(lab, c2, 0, lab.path("c2.bundle"))
+
+    lab.lab("in", "n2", "ip", "addr", "add", "fe80::1/64", "dev", "eth0", "nodad")
+    lab.lab("in", "c1", "ip", "-6", "route", "add", "default", "via", "fe80::1", "dev", "eth0")
+    claim("does not answer" in set_up(lab, c1, 1, *wanted[:-1], "10.77.0.9"), "a repeated setup does not test it")
+    set_up(lab, c1, 0, *wanted[:-1], "fe80::1%eth0")
+    wait_for("c2 has the new tie-breaker", lambda: c2.cluster()["tie_breaker"]["gateway"] == "fe80::1")
+    claim("fe80::1 cannot work" in set_up(lab, c2, 1, lab.path("c2.bundle")), "c2 has no such router")
+    c1.ctl("cluster", "tie-breaker", "fe80::1%eth0")
+    claim("unchanged" in c1.ctl("cluster", "tie-breaker", "fe80::1%eth0", "--ensure").stdout, "the zone is a change")
 
 
 @scenario(tier="slow", controllers=2, settle=False, seconds=12)

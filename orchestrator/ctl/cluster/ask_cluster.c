@@ -1,5 +1,6 @@
 /* ephorctl cluster remove, promote, transfer and others: change the members, or the leader. */
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/setup/tie_breaker.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -81,11 +82,13 @@ int ask_cluster_clear_dropped(const struct ctl *ctl)
 
 int ask_cluster_tie_breaker(const struct ctl *ctl)
 {
+    char bare[ADDRESS_SIZE];
     json_t *body = json_object();
     if (strcmp(ctl->operands[1], "fence") == 0)
         json_object_set_new(body, "fence", json_true());
     else if (strcmp(ctl->operands[1], "none") != 0)
-        json_object_set_new(body, "gateway", json_string(ctl->operands[1]));
+        json_object_set_new(body, "gateway",
+                            json_string(tie_breaker_drop_zone(ctl->operands[1], bare)));
     if (ctl->setup.is_strict)
         json_object_set_new(body, "strict", json_true());
     return ctl_request(ctl, HANDLER_CLUSTER_TIE_BREAKER, body);

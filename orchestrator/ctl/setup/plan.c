@@ -5,6 +5,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/setup/system.h"
+#include "orchestrator/ctl/setup/tie_breaker.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 
@@ -348,10 +349,13 @@ bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan)
 static bool set_gateway(struct plan *plan, const char *answer)
 {
     struct ip_address address;
+    char bare[ADDRESS_SIZE];
+    const char *gateway = tie_breaker_drop_zone(answer, bare);
+    plan->gateway[0] = '\0';
     if (strcmp(answer, "none") == 0)
         return true;
-    if (neighbour_parse_address(answer, &address))
-        return text_copy(plan->gateway, sizeof(plan->gateway), answer);
+    if (neighbour_parse_address(gateway, &address))
+        return text_copy(plan->gateway, sizeof(plan->gateway), gateway);
     out_error("'%s' is not an IP address: name the gateway of both machines, or none", answer);
     return false;
 }
@@ -372,8 +376,11 @@ static bool read_tie_breaker(const struct ctl *ctl, bool may_ask, struct plan *p
     puts("Two machines: if the active one fails, run 'ephorctl cluster takeover' on the other.\n"
          "Or let the gateway decide (--tie-breaker), if machines that reach it reach each other.\n"
          "Fence devices, a witness or a shared disk can decide too; see ephorctl(8), cluster.");
-    return read_one(plan, given, may_ask ? "Address of the gateway, or none" : NULL, "none",
-                    set_gateway);
+    while (read_one(plan, NULL, may_ask ? "Address of the gateway, or none" : NULL, "none",
+                    set_gateway))
+        if (tie_breaker_verify(ctl, plan->gateway, "enter another address, or none"))
+            return true;
+    return false;
 }
 
 bool plan_read_controllers(const struct ctl *ctl, bool may_ask, struct plan *plan)

@@ -1,12 +1,14 @@
 /* ephorctl setup: from an installed package to a guarded service. Each step is skipped if its
  * result exists, so the command can be repeated, and no file is ever replaced. */
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/listen_addresses.h"
 #include "orchestrator/ctl/ensure.h"
 #include "orchestrator/ctl/setup/bundle_delivery.h"
 #include "orchestrator/ctl/setup/existing.h"
 #include "orchestrator/ctl/setup/postgres.h"
 #include "orchestrator/ctl/setup/start.h"
 #include "orchestrator/ctl/setup/system.h"
+#include "orchestrator/ctl/setup/tie_breaker.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 #include "orchestrator/sys/pki/pki_file.h"
 
@@ -112,6 +114,29 @@ static bool write_config(const struct ctl *ctl, const struct plan *plan)
     return is_written;
 }
 
+/* The address of a controller cannot be corrected once its cluster is founded. */
+static bool has_own_address(const struct ctl *ctl, const struct plan *plan)
+{
+    char address[CLUSTER_ADDRESS_SIZE];
+    struct conf_listen at;
+    if (plan->controller_count == 0 || !cluster_address(address, plan->controllers[0].address))
+        return true;
+    conf_split_cluster_address(address, &at);
+    if (!conf_address_is_missing(at.address))
+        return true;
+    out_error("this machine lacks the address %s of the controller %s; the first --controller has "
+              "to be this machine",
+              at.address, plan->controllers[0].name);
+    return ctl->is_dry_run;
+}
+
+static bool verify_gateway(const struct ctl *ctl, const struct plan *plan)
+{
+    return tie_breaker_verify(ctl, plan->gateway,
+                              "name the gateway that 'ip route' shows on both machines, or use "
+                              "--tie-breaker none");
+}
+
 static int configure(const struct ctl *ctl, struct plan *plan)
 {
     if (exists(ctl->config)) {
@@ -127,6 +152,8 @@ static int configure(const struct ctl *ctl, struct plan *plan)
     if (!plan_read(ctl, plan_needs_questions(ctl), plan) ||
         !plan_read_controllers(ctl, plan_needs_questions(ctl), plan))
         return CTL_USAGE;
+    if (!has_own_address(ctl, plan) || !verify_gateway(ctl, plan))
+        return CTL_FAILED;
     return verify_nodes(ctl, plan) && write_config(ctl, plan) ? CTL_OK : CTL_FAILED;
 }
 
@@ -327,6 +354,30 @@ static bool is_started(const struct ctl *ctl, const struct plan *plan)
     return is_so;
 }
 
+static int found_cluster(const struct ctl *ctl, const struct plan *plan)
+{
+    if (!has_own_address(ctl, plan))
+        return CTL_FAILED;
+    return run_cluster(ctl, "init", plan->controllers[0].name, plan->controllers[0].address);
+}
+
+/* A bundle does not name the tie-breaker, so a controller learns it only by joining. */
+static bool verify_joined_tie_breaker(const struct ctl *ctl)
+{
+    struct errbuf e;
+    json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ASK_MS, &e);
+    const json_t *self = find_member(cluster, json_text(cluster, "controller"));
+    const char *engine = json_text(json_object_get(cluster, "log"), "engine");
+    bool is_good =
+        strcmp(json_text(self, "kind"), "voter") != 0 ||
+        (engine[0] != '\0' && strcmp(engine, "raft") != 0) ||
+        tie_breaker_verify(ctl, json_text(cluster_find_tie_breaker(cluster), "gateway"),
+                           "this controller has joined, but cannot go on alone: fix its "
+                           "network, or run 'ephorctl cluster tie-breaker GATEWAY|none'");
+    json_decref(cluster);
+    return is_good;
+}
+
 static int start(const struct ctl *given, const struct plan *plan, const struct conf *conf,
                  bool is_new)
 {
@@ -336,8 +387,10 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
     ctl.dir = conf_local(conf)->cluster_dir;
     bool changes = is_new || !is_started(&ctl, plan);
     int code = CTL_OK;
+    if (!is_new && changes && !verify_gateway(&ctl, plan))
+        return CTL_FAILED;
     if (!is_in_cluster(ctl.dir, &has_joined) && plan->controller_count > 0)
-        code = run_cluster(&ctl, "init", plan->controllers[0].name, plan->controllers[0].address);
+        code = found_cluster(&ctl, plan);
     if (code == CTL_OK)
         code = start_daemon(&ctl, conf, !has_joined, needs_restart(&ctl, plan));
     if (code == CTL_OK)
@@ -348,6 +401,8 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
         code = send_bundles(&ctl, plan, conf, &changes);
     if (code == CTL_OK)
         code = start_await_services(&ctl);
+    if (code == CTL_OK && ctl.operand_count > 0 && !verify_joined_tie_breaker(&ctl))
+        code = CTL_FAILED;
     if (code != CTL_OK)
         return code;
     print_next_steps(&ctl, conf);
