@@ -128,7 +128,7 @@ static enum holder_need read_announce(struct holder *holder, char *rest)
         else
             holder_say(holder, "error malformed address %s", word);
         if (lease != NULL)
-            lease->awaits_announcement = true;
+            holder_request_announcement(holder, lease);
     }
     return NEED_NOTHING;
 }

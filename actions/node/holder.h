@@ -16,7 +16,10 @@
 
 enum {
     HOLDER_WORD_SIZE = ADDRESS_SIZE + INTERFACE_SIZE, /* ADDRESS@DEVICE */
-    HOLDER_MAC_SIZE = 18,
+    HOLDER_MAC_SIZE = 18,                             /* as a text */
+    HOLDER_MAC_BYTES = 6,
+    HOLDER_SUSPECTS_MAX = 3,
+    HOLDER_PACKETS_A_SECOND = 3, /* for one address */
     HOLDER_BOOT_SIZE = 40,
     HOLDER_DATAGRAM_SIZE = 1200, /* No path has to fragment it. */
 };
@@ -90,15 +93,35 @@ struct share { /* Many guards can share one timeout, the token; see holder_share
     int32_t least; /* Fewer guards are extended one by one. */
 };
 
-enum packet { PACKET_NONE, PACKET_FIRST_ANNOUNCEMENT, PACKET_ANNOUNCEMENT, PACKET_PROBE };
+/* An announcement has three kinds of packets, the most important first. IPv6 has only the first. */
+enum packet {
+    PACKET_NONE = 0,
+    PACKET_TO_ALL = 1,
+    PACKET_TO_ROUTERS = 2, /* Some routers learn only from a request that is for them. */
+    PACKET_REPLY = 4,      /* Some devices learn only from replies. */
+    PACKET_ANNOUNCEMENT = PACKET_TO_ALL | PACKET_TO_ROUTERS | PACKET_REPLY,
+    PACKET_PROBE = 8,         /* Ask all machines who has the address. */
+    PACKET_ROUTER_PROBE = 16, /* Ask for the MAC of the default router. */
+    PACKET_UNICAST_PROBE = 32 /* Ask only probe.asked_mac whether it has the address. */
+};
 
 /* Where does an IPv4 address stand, compared with the machine's own on the same device? */
 enum place { PLACE_ALONE, PLACE_BEHIND, PLACE_FIRST };
 
-struct probe {                 /* Does another machine answer for an address? */
-    int64_t due_ms;            /* The next packet or the result is due then; 0 if idle. */
-    uint8_t sent;              /* So many packets were sent. */
-    char mac[HOLDER_MAC_SIZE]; /* It is "" until a machine answers. */
+struct probe {        /* Does another machine answer for an address? */
+    int64_t due_ms;   /* The next broadcast or the result is due then; 0 if idle. */
+    int64_t quiet_ms; /* Answers to the newest packet are awaited until then. */
+    uint8_t sent;     /* So many broadcasts were sent. */
+    bool has_asked_router;
+    bool is_unicast; /* The newest question was for asked_mac alone. */
+    uint8_t asked_mac[HOLDER_MAC_BYTES];
+    uint32_t stray_count; /* So many answers are due to broadcasts of other programs since. */
+    uint8_t suspect_count;
+    struct suspect { /* A broadcast was answered with this MAC. */
+        uint8_t mac[HOLDER_MAC_BYTES];
+        uint8_t sent; /* It was asked by unicast so often. */
+    } suspects[HOLDER_SUSPECTS_MAX];
+    char mac[HOLDER_MAC_SIZE]; /* It is "" until a machine answers a unicast. */
 };
 
 struct lease_cutover { /* See holder_cutover.c. */
@@ -153,7 +176,10 @@ struct lease { /* The newest line names this address, or Ephor has added it here
     bool is_being_restored;
     struct lease_cutover cutover;
     struct probe probe;
-    bool awaits_announcement;
+    uint8_t unannounced; /* These kinds of enum packet wait for their turn. */
+    uint8_t first_kinds; /* The acquisition at acquired_ms has announced it with these. */
+    int64_t acquired_ms;
+    int64_t turns_ms[HOLDER_PACKETS_A_SECOND]; /* Its next packets may be sent at these times. */
     /* These fields are the arguments of the pending need. */
     enum address_change address_change;
     enum guard_change guard_change;
@@ -299,8 +325,16 @@ void holder_note_open_guard(struct holder *holder, const struct node_address *ad
 /* Notes an address in the set of shared guards, whose token lives for left_ms. */
 void holder_note_shared_guard(struct holder *holder, const struct node_address *address,
                               int64_t left_ms);
+/* Notes an answer to a probe. With IPv6, that to a unicast may lack the MAC, which is NULL then. */
 void holder_note_neighbour(struct holder *holder, const struct node_address *address,
-                           const char *mac);
+                           const uint8_t *mac);
+/* Notes that this machine has asked all neighbours for the address, as a controller on it does. A
+ * cache answers that too, and its answer looks like one to a unicast. */
+void holder_note_broadcast(struct holder *holder, const struct node_address *address);
+/* A router that answers for all addresses (proxy ARP, clouds) has none of them. This forgets its
+ * answers so far, and the caller has to leave out later ones. */
+void holder_note_router(struct holder *holder, const struct node_address *router,
+                        const uint8_t *mac);
 
 static inline bool node_address_is_link_local(const struct node_address *address)
 {

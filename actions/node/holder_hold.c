@@ -28,7 +28,7 @@ enum {
     FLUSHES_MAX = 10, /* So many reloads of a firewall during one line use up no tries. */
     MANY_LEASES = 64,
     SMALL_GAIN = 10,         /* The part of a lease that is not worth extending many guards for. */
-    CONTEST_AFTER_MS = 1000, /* The first second after a move belongs to the clients. */
+    CONTEST_AFTER_MS = 1500, /* The first two announcements go first. */
 };
 
 static holder_stage extend_guards, renew_bare, delete_batch, acquire_batch;
@@ -211,8 +211,8 @@ static enum holder_need announce_batch(struct holder *holder)
 static void note_acquired(struct holder *holder, struct lease *lease)
 {
     if (!lease->is_here) {
-        lease->packet =
-            holder->count > MANY_LEASES ? PACKET_FIRST_ANNOUNCEMENT : PACKET_ANNOUNCEMENT;
+        holder_announce_acquired(holder, lease,
+                                 holder->count > MANY_LEASES ? PACKET_TO_ALL : PACKET_ANNOUNCEMENT);
         holder_begin_probe(lease, holder->now_ms + CONTEST_AFTER_MS);
     }
     lease->is_here = true;
@@ -224,7 +224,7 @@ static void note_acquired(struct holder *holder, struct lease *lease)
     if (lease->kind == LEASE_BARE && holder->now_ms - holder->asked_ms > BARE_LATE_MS) {
         holder_say(holder, "error %s: it takes too long", lease->word);
         lease->is_doomed = true;
-        lease->packet = PACKET_NONE;
+        lease->packet = lease->unannounced = PACKET_NONE;
     }
 }
 
@@ -387,7 +387,8 @@ static enum holder_need shut_guards(struct holder *holder)
             holder->listed_ms = 0;
             return holder_refuse(holder, "an address cannot be deleted");
         }
-        lease->is_here = lease->awaits_announcement = false;
+        lease->is_here = false;
+        lease->unannounced = PACKET_NONE;
         lease->valid_until_ms = 0;
         lease->held_kind = LEASE_UNNAMED;
         lease->probe = (struct probe){.due_ms = 0};

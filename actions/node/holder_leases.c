@@ -169,11 +169,3 @@ void holder_note_shared_guard(struct holder *holder, const struct node_address *
     FOR_EACH_WITH (holder, address, lease)
         lease->is_open = lease->is_shared = true;
 }
-
-void holder_note_neighbour(struct holder *holder, const struct node_address *address,
-                           const char *mac)
-{
-    struct lease *lease = holder_find(holder, address);
-    if (lease != NULL && lease->probe.sent > 0)
-        text_copy(lease->probe.mac, sizeof(lease->probe.mac), mac);
-}

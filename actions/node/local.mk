@@ -30,4 +30,5 @@ ephor_node_SOURCES = actions/node/addresses.c actions/node/gate.c actions/node/g
 ephor_node_CFLAGS = $(AM_CFLAGS) $(NFTNL_CFLAGS)
 ephor_node_LDADD = libholder.a libbase.a $(NFTNL_LIBS) $(NETTLE_LIBS)
 
-TESTS += tests/actor/test_kernel_guard.py tests/actor/test_node.py tests/actor/test_ports.py
+TESTS += tests/actor/test_kernel_guard.py tests/actor/test_node.py tests/actor/test_ports.py \
+	tests/actor/test_neighbours.py

@@ -4,16 +4,20 @@
 
 #include "actions/node/holder_leases.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/now.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
+#include <netinet/ip6.h>
 #include <netpacket/packet.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <unistd.h>
 
+#include <linux/filter.h>
 #include <linux/rtnetlink.h>
 
 enum {
@@ -22,6 +26,7 @@ enum {
     RECEIVE_MAX = 4096,
     DEFENCES_MAX = 200, /* on a link within FACTS_MS */
     HOPS = 255,
+    ROUTER_MAC_MS = 5000, /* for which the MAC of the default router is trusted */
 };
 
 struct discovery { /* a solicitation or an advertisement, with the option for a MAC */
@@ -32,6 +37,53 @@ struct discovery { /* a solicitation or an advertisement, with the option for a 
 
 enum { FLAG_ROUTER = 0x80, FLAG_SOLICITED = 0x40, FLAG_OVERRIDE = 0x20 };
 
+/* These are places in an Ethernet frame. */
+enum {
+    AT_TYPE = offsetof(struct ethhdr, h_proto),
+    AT_ARP_TARGET = ETH_HLEN + offsetof(struct ether_arp, arp_tpa),
+    AT_NEXT_HEADER = ETH_HLEN + offsetof(struct ip6_hdr, ip6_nxt),
+    AT_DISCOVERY = ETH_HLEN + sizeof(struct ip6_hdr),
+    AT_DISCOVERY_TARGET = AT_DISCOVERY + offsetof(struct discovery, target),
+    QUESTION_SIZE = AT_DISCOVERY_TARGET + 16,
+};
+
+/* Its filter passes the ARP packets and solicitations that this machine sends to a group. */
+static int open_sent(void)
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (unsigned)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_OUTGOING, 0, 10),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 0),
+        BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 1, 0, 8),
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, AT_TYPE),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_ARP, 5, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ETH_P_IPV6, 0, 5),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, AT_NEXT_HEADER),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_ICMPV6, 0, 3),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, AT_DISCOVERY),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ND_NEIGHBOR_SOLICIT, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, QUESTION_SIZE),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog filter = {sizeof(rules) / sizeof(rules[0]), rules};
+    int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+/* Only a socket for all protocols sees outgoing packets. That costs time for each packet of the
+ * machine, so it lasts only from a unicast until the probes have ended. */
+static void watch_sent(struct system *system, bool watches)
+{
+    const struct sockaddr_ll all = {.sll_family = AF_PACKET,
+                                    .sll_protocol = htons(watches ? ETH_P_ALL : ETH_P_LOOP)};
+    if (system->watches_sent != watches && system->sent_fd >= 0 &&
+        bind(system->sent_fd, (const struct sockaddr *)&all, sizeof(all)) == 0)
+        system->watches_sent = watches;
+}
+
 void neighbours_open(struct system *system)
 {
     const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK, hops = HOPS, off = 0, on = 1;
@@ -40,6 +92,7 @@ void neighbours_open(struct system *system)
     filter.icmp6_filt[ND_NEIGHBOR_ADVERT / 32] &= ~(1U << ND_NEIGHBOR_ADVERT % 32);
     filter.icmp6_filt[ND_NEIGHBOR_SOLICIT / 32] &= ~(1U << ND_NEIGHBOR_SOLICIT % 32);
     system->arp_fd = socket(AF_PACKET, SOCK_DGRAM | flags, htons(ETH_P_ARP));
+    system->sent_fd = open_sent();
     system->icmp6_fd = socket(AF_INET6, SOCK_RAW | flags, IPPROTO_ICMPV6);
     setsockopt(system->icmp6_fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof(filter));
     setsockopt(system->icmp6_fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof(hops));
@@ -149,26 +202,34 @@ static struct link_facts *link_of(struct system *system, const struct node_addre
 
 /* ---------------------------------------------------------------- sending */
 
-static void send_arp(const struct system *system, const struct link_facts *link, uint16_t operation,
-                     const uint8_t *sender, const uint8_t *target)
+static const uint8_t broadcast[MAC_SIZE] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+
+static void send_frame(const struct system *system, const struct link_facts *link,
+                       const uint8_t *mac, const void *bytes, size_t size)
 {
-    struct sockaddr_ll all = {.sll_family = AF_PACKET,
-                              .sll_protocol = htons(ETH_P_ARP),
-                              .sll_ifindex = link->index,
-                              .sll_halen = MAC_SIZE};
+    struct sockaddr_ll to = {.sll_family = AF_PACKET,
+                             .sll_protocol = htons(link->is_v6 ? ETH_P_IPV6 : ETH_P_ARP),
+                             .sll_ifindex = link->index,
+                             .sll_halen = MAC_SIZE};
+    memcpy(to.sll_addr, mac, MAC_SIZE);
+    sendto(system->arp_fd, bytes, size, 0, (const struct sockaddr *)&to, sizeof(to));
+}
+
+static void send_arp(const struct system *system, const struct link_facts *link, const uint8_t *mac,
+                     uint16_t operation, const uint8_t *sender, const uint8_t *target)
+{
     struct ether_arp arp = {.ea_hdr = {.ar_hrd = htons(ARPHRD_ETHER),
                                        .ar_pro = htons(ETH_P_IP),
                                        .ar_hln = MAC_SIZE,
                                        .ar_pln = 4,
                                        .ar_op = htons(operation)}};
-    memset(all.sll_addr, 0xff, MAC_SIZE);
     memcpy(arp.arp_sha, link->mac, MAC_SIZE);
     memcpy(arp.arp_tpa, target, 4);
     if (sender != NULL)
         memcpy(arp.arp_spa, sender, 4);
     if (sender == target)
         memcpy(arp.arp_tha, link->mac, MAC_SIZE);
-    sendto(system->arp_fd, &arp, sizeof(arp), 0, (const struct sockaddr *)&all, sizeof(all));
+    send_frame(system, link, mac, &arp, sizeof(arp));
 }
 
 /* An advertisement goes to the asker or to all nodes, from the address itself. It says whether this
@@ -211,28 +272,71 @@ static void send_discovery(const struct system *system, const struct link_facts 
     sendmsg(system->icmp6_fd, &message, 0);
 }
 
+static uint32_t add_words(uint32_t sum, const void *data, size_t size)
+{
+    const uint8_t *bytes = data;
+    for (size_t i = 0; i < size; i += 2)
+        sum += (uint32_t)(bytes[i] << 8 | bytes[i + 1]);
+    return sum;
+}
+
+/* The kernel would choose the MAC by itself, or deliver the packet to this node if that has the
+ * address too. So the IPv6 header and the checksum (RFC 4443, 2.3) are made here. */
+static void solicit_by_unicast(const struct system *system, const struct link_facts *link,
+                               const uint8_t *mac, const uint8_t *target)
+{
+    struct {
+        struct ip6_hdr ip;
+        struct discovery icmp;
+    } packet = {
+        .icmp = {.type = ND_NEIGHBOR_SOLICIT, .option = ND_OPT_SOURCE_LINKADDR, .option_size = 1}};
+    packet.ip.ip6_flow = htonl(6U << 28);
+    packet.ip.ip6_plen = htons(sizeof(packet.icmp));
+    packet.ip.ip6_nxt = IPPROTO_ICMPV6;
+    packet.ip.ip6_hlim = HOPS;
+    memcpy(&packet.ip.ip6_src, link->own_v6, sizeof(packet.ip.ip6_src));
+    memcpy(&packet.ip.ip6_dst, target, sizeof(packet.ip.ip6_dst));
+    memcpy(packet.icmp.target, target, sizeof(packet.icmp.target));
+    memcpy(packet.icmp.mac, link->mac, MAC_SIZE);
+    uint32_t sum = add_words(sizeof(packet.icmp) + IPPROTO_ICMPV6, link->own_v6, 16);
+    sum = add_words(add_words(sum, target, 16), &packet.icmp, sizeof(packet.icmp));
+    while (sum > UINT16_MAX)
+        sum = (sum & UINT16_MAX) + (sum >> 16);
+    packet.icmp.checksum[0] = (uint8_t)(~sum >> 8);
+    packet.icmp.checksum[1] = (uint8_t)~sum;
+    send_frame(system, link, mac, &packet, sizeof(packet));
+}
+
+static void ask_by_unicast(const struct system *system, const struct link_facts *link,
+                           const uint8_t *mac, const uint8_t *target)
+{
+    if (link->is_v6)
+        solicit_by_unicast(system, link, mac, target);
+    else
+        send_arp(system, link, mac, ARPOP_REQUEST, NULL, target);
+}
+
 static void ask(const struct system *system, const struct link_facts *link, const uint8_t *target)
 {
     if (link->is_v6)
         send_discovery(system, link, target, false, NULL);
     else
-        send_arp(system, link, ARPOP_REQUEST, NULL, target);
+        send_arp(system, link, broadcast, ARPOP_REQUEST, NULL, target);
 }
 
-/* Some devices learn only from replies, and some routers only from a request that is for them. */
 static void announce(const struct system *system, const struct link_facts *link,
-                     const uint8_t *address, bool is_first)
+                     const uint8_t *address, enum packet kinds)
 {
     if (link->is_v6) {
         send_discovery(system, link, address, true, NULL);
         return;
     }
-    send_arp(system, link, ARPOP_REQUEST, address, address);
-    if (is_first)
-        return;
-    send_arp(system, link, ARPOP_REPLY, address, address);
-    for (size_t i = 0; i < link->router_count; i++)
-        send_arp(system, link, ARPOP_REQUEST, address, link->routers[i]);
+    if ((kinds & PACKET_TO_ALL) != 0)
+        send_arp(system, link, broadcast, ARPOP_REQUEST, address, address);
+    if ((kinds & PACKET_REPLY) != 0)
+        send_arp(system, link, broadcast, ARPOP_REPLY, address, address);
+    for (size_t i = 0; i < link->router_count && (kinds & PACKET_TO_ROUTERS) != 0; i++)
+        send_arp(system, link, broadcast, ARPOP_REQUEST, address, link->routers[i]);
 }
 
 void neighbours_send(struct system *system)
@@ -244,15 +348,17 @@ void neighbours_send(struct system *system)
             lease->packet == PACKET_NONE ? NULL : link_of(system, &lease->address);
         if (link == NULL || link->index == 0)
             continue;
-        if (lease->packet != PACKET_PROBE) {
-            announce(system, link, lease->address.bytes,
-                     lease->packet == PACKET_FIRST_ANNOUNCEMENT);
-            continue;
-        }
-        if (link->has_default && link->asked_ms != holder->now_ms)
+        if ((lease->packet & PACKET_ANNOUNCEMENT) != 0) {
+            announce(system, link, lease->address.bytes, lease->packet);
+        } else if (lease->packet == PACKET_PROBE) {
+            ask(system, link, lease->address.bytes);
+        } else if (lease->packet == PACKET_UNICAST_PROBE) {
+            watch_sent(system, true);
+            ask_by_unicast(system, link, lease->probe.asked_mac, lease->address.bytes);
+        } else if (link->has_default && link->asked_ms != holder->now_ms) {
             ask(system, link, link->default_router);
-        link->asked_ms = holder->now_ms;
-        ask(system, link, lease->address.bytes);
+            link->asked_ms = holder->now_ms;
+        }
     }
 }
 
@@ -286,7 +392,7 @@ static void defend(struct system *system, struct link_facts *link, const uint8_t
                    const uint8_t *mac)
 {
     if (link != NULL && memcmp(link->mac, mac, MAC_SIZE) != 0 && link->defences++ < DEFENCES_MAX)
-        announce(system, link, address, true);
+        announce(system, link, address, PACKET_TO_ALL);
 }
 
 static void serve_arp(struct system *system, const struct ether_arp *arp, struct sockaddr_ll *from)
@@ -320,24 +426,47 @@ static void serve_discovery(struct system *system, const struct discovery *packe
 
 /* ---------------------------------------------------------------- answers */
 
-/* A router that answers for all addresses (proxy ARP, clouds) has none of them. */
+/* `to` is the IPv6 address to which the answer was sent, or NULL. */
 static void note_answer(struct system *system, unsigned index, struct node_address *address,
-                        const uint8_t *mac)
+                        const uint8_t *mac, const struct in6_addr *to)
 {
-    char text[HOLDER_MAC_SIZE];
+    struct holder *holder = &system->holder;
     if (!addresses_device_name(system, index, address->device))
         return;
     struct link_facts *link = link_of(system, address);
     bool is_router = link->has_default &&
                      memcmp(link->default_router, address->bytes, sizeof(address->bytes)) == 0;
-    if (is_router)
+    bool knows_router = link->has_default && holder->now_ms - link->answered_ms < ROUTER_MAC_MS;
+    if (to != NULL && holder_find(holder, address) != NULL)
+        memcpy(link->own_v6, to, sizeof(link->own_v6));
+    if (mac != NULL && is_router) {
         memcpy(link->default_mac, mac, MAC_SIZE);
-    else if (link->has_default && memcmp(link->default_mac, mac, MAC_SIZE) == 0)
+        link->answered_ms = holder->now_ms;
+        holder_note_router(holder, address, mac);
+    } else if (mac != NULL && knows_router && memcmp(link->default_mac, mac, MAC_SIZE) == 0) {
         return;
-    text_format(text, sizeof(text), "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3],
-                mac[4], mac[5]);
-    if (memcmp(link->mac, mac, MAC_SIZE) != 0)
-        holder_note_neighbour(&system->holder, address, text);
+    }
+    if (mac == NULL || memcmp(link->mac, mac, MAC_SIZE) != 0)
+        holder_note_neighbour(holder, address, mac);
+}
+
+/* An ARP packet whose sender is its target is an announcement, which gets no answer. */
+static bool receive_sent(struct system *system)
+{
+    uint8_t frame[QUESTION_SIZE] = {0};
+    struct sockaddr_ll from = {.sll_ifindex = 0};
+    socklen_t from_size = sizeof(from);
+    if (recvfrom(system->sent_fd, frame, sizeof(frame), 0, (struct sockaddr *)&from, &from_size) <
+        0)
+        return false;
+    struct node_address address = {.is_v6 = from.sll_protocol == htons(ETH_P_IPV6)};
+    memcpy(address.bytes, frame + (address.is_v6 ? AT_DISCOVERY_TARGET : AT_ARP_TARGET),
+           address.is_v6 ? 16 : 4);
+    const uint8_t *sender = frame + ETH_HLEN + offsetof(struct ether_arp, arp_spa);
+    if ((address.is_v6 || memcmp(sender, address.bytes, 4) != 0) &&
+        addresses_device_name(system, (unsigned)from.sll_ifindex, address.device))
+        holder_note_broadcast(&system->holder, &address);
+    return true;
 }
 
 static bool receive_arp(struct system *system)
@@ -353,7 +482,7 @@ static bool receive_arp(struct system *system)
     if (size == sizeof(arp) && arp.arp_op == htons(ARPOP_REPLY) &&
         from.sll_pkttype == PACKET_HOST) {
         memcpy(address.bytes, arp.arp_spa, sizeof(arp.arp_spa));
-        note_answer(system, (unsigned)from.sll_ifindex, &address, arp.arp_sha);
+        note_answer(system, (unsigned)from.sll_ifindex, &address, arp.arp_sha, NULL);
     }
     return size >= 0;
 }
@@ -378,10 +507,10 @@ static bool receive_discovery(struct system *system)
         return size >= 0;
     memcpy(&to, CMSG_DATA(header), sizeof(to));
     serve_discovery(system, &packet, to.ipi6_ifindex, &from.sin6_addr);
-    if (size == sizeof(packet) && packet.type == ND_NEIGHBOR_ADVERT &&
-        packet.option == ND_OPT_TARGET_LINKADDR && (packet.flags & FLAG_SOLICITED) != 0) {
+    if (packet.type == ND_NEIGHBOR_ADVERT && (packet.flags & FLAG_SOLICITED) != 0) {
+        bool has_mac = size == sizeof(packet) && packet.option == ND_OPT_TARGET_LINKADDR;
         memcpy(address.bytes, packet.target, sizeof(address.bytes));
-        note_answer(system, to.ipi6_ifindex, &address, packet.mac);
+        note_answer(system, to.ipi6_ifindex, &address, has_mac ? packet.mac : NULL, &to.ipi6_addr);
     }
     return true;
 }
@@ -389,8 +518,12 @@ static bool receive_discovery(struct system *system)
 void neighbours_receive(struct system *system)
 {
     system->device.name[0] = '\0';
+    for (int i = 0; i < RECEIVE_MAX && system->watches_sent && receive_sent(system); i++)
+        continue;
     for (int i = 0; i < RECEIVE_MAX && receive_arp(system); i++)
         continue;
     for (int i = 0; i < RECEIVE_MAX && receive_discovery(system); i++)
         continue;
+    if (system->watches_sent && !holder_is_probing(&system->holder, now_mono_ms()))
+        watch_sent(system, false);
 }

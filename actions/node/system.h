@@ -26,7 +26,8 @@ struct link_facts { /* of a device, for announcements and probes */
     uint8_t routers[ROUTERS_MAX][16];
     bool has_default;
     uint8_t default_router[16], default_mac[MAC_SIZE];
-    int64_t asked_ms; /* for that MAC */
+    int64_t asked_ms, answered_ms; /* for that MAC */
+    uint8_t own_v6[16];            /* The newest answer to a solicitation came to this address. */
 };
 
 struct port { /* for promises */
@@ -89,10 +90,11 @@ struct system {
     struct watch watch;
     int folder_fd, lock_fd, changes_fd; /* Each is -1 if it is not open. The last is inotify. */
     bool is_locked, has_recorded_repair;
-    bool is_watched;      /* The folder has not changed since it was opened. */
-    int64_t recalled_ms;  /* holder.memory was read then. */
-    int64_t inspected_ms; /* holder.cutover was set then. */
-    int arp_fd, icmp6_fd; /* -1: not available */
+    bool is_watched;               /* The folder has not changed since it was opened. */
+    int64_t recalled_ms;           /* holder.memory was read then. */
+    int64_t inspected_ms;          /* holder.cutover was set then. */
+    int arp_fd, icmp6_fd, sent_fd; /* -1: not available */
+    bool watches_sent; /* sent_fd receives the questions that this machine sends to all. */
     struct port port;
     struct link_facts links[LINKS_MAX];
     struct {

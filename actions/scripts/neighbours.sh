@@ -162,7 +162,17 @@ announce_if_here() { # LIST
 announce_queue='' announcer=''
 ANNOUNCE_QUEUE_MAX=200000 # bytes; the leader repeats its request for an address that is not seen
 
+# The leader requests an announcement as soon as it hears of an acquisition, which has just sent one.
+just_announced=' ' announced_at=0
+ECHO_CS=50
+forget_old_announcements() {
+    now
+    [ $((uptime - announced_at)) -lt $ECHO_CS ] || just_announced=' '
+}
+
 request_announcement() { # NAME
+    forget_old_announcements
+    case $just_announced in *" $1 "*) return 0 ;; esac
     find_announcers
     if [ $named_count -gt $FEW ]; then
         [ ${#announce_queue} -gt $ANNOUNCE_QUEUE_MAX ] || announce_queue="$announce_queue $1/"
@@ -179,6 +189,10 @@ announce_acquired() { # LIST
     split_list $announce_max "$1"
     in_background announce "$front"
     announcer=$! contest_queue="$contest_queue $1"
+    [ $named_count -le $FEW ] || return 0
+    forget_old_announcements
+    [ "$just_announced" != ' ' ] || announced_at=$uptime
+    for item in $front; do just_announced="$just_announced${item%/*} "; done
 }
 
 # ---------------------------------------------------------------- probing
@@ -198,8 +212,9 @@ resolve_by_ping() { # ADDRESS
 }
 
 # Entries that an operator has set prove nothing, and have to stay.
+only_state=''
 list_neighbours() { # ADDRESS... -> their entries on $dev, as a list of ADDRESS/MAC or ADDRESS/ in $picked
-    entries=$("$ip" $family neigh show dev "$dev" | while read -r neighbour details; do
+    entries=$("$ip" $family neigh show dev "$dev" ${only_state:+nud $only_state} | while read -r neighbour details; do
         case $details in
         *PERMANENT*) ;;
         *"lladdr "*) details=${details#*lladdr }; say "$neighbour/${details%% *}" ;;
@@ -217,6 +232,10 @@ delete_neighbours() { # a list from list_neighbours
 resolve_on_link() { # ADDRESS...
     find_default_router
     [ -z "$router" ] || "$ip" $family neigh add "$router" dev "$dev" use || resolve_by_ping "$router"
+    resolve_again "$@"
+}
+
+resolve_again() { # ADDRESS...
     list_neighbours "$@"
     delete_neighbours "$picked"
     back=$*
@@ -229,25 +248,77 @@ resolve_on_link() { # ADDRESS...
 }
 
 # A router that answers for all addresses (proxy ARP, clouds) has none of them.
-collect_answers_on_link() { # ADDRESS... -> appended to $answers
+find_suspects_on_link() { # ADDRESS... -> appended to $suspects, unless $answers or $silent has them
     find_default_router
     list_neighbours $router
     router_mac=${picked#*/}
     list_neighbours "$@"
     for entry in $picked; do
-        mac=${entry#*/}
+        mac=${entry#*/} item=${entry%/*}@$dev/${entry#*/}
         [ "$mac" != "$router_mac" ] || [ "${entry%/*}" = "$router" ] || continue
-        [ -z "$mac" ] || answers="$answers ${entry%/*}@$dev/$mac"
+        case "$silent " in *" $item "*) continue ;; esac
+        case $answers in *" ${item%/*}/"*) continue ;; esac
+        [ -z "$mac" ] || suspects="$suspects $item"
     done
-    delete_neighbours "$picked" # The next probe needs the room.
 }
 
-# The kernel asks for the addresses as for any neighbour, twice in this time.
+# The kernel asks by unicast when an entry enters the state "probe".
+ask_by_unicast() { # a list of NAME/MAC
+    back=$1
+    while [ -n "$back" ]; do
+        split_list $PROBE_BURST "$back"
+        for item in $front; do
+            split_item $item
+            for state in stale probe; do say "neigh change $addr lladdr ${item#*/} dev $dev nud $state"; done
+        done | "$ip" -force -batch -
+        [ -z "$back" ] || sleep 0.02
+    done
+}
+
+# Only an entry that is still in that state has had no answer. So if the kernel cannot ask, the address is taken.
+find_unanswered_on_link() { # ADDRESS... -> appended to the set $unanswered
+    only_state=probe
+    list_neighbours "$@"
+    only_state=''
+    for entry in $picked; do unanswered="$unanswered${entry%/*}@$dev "; done
+}
+
+# A switch may answer a broadcast from its cache, for a machine that is dead. So each MAC has to answer one of two
+# unicasts.
+verify_answers() { # LIST -> appended to $answers or $silent, and the newly silent ones in $suspects
+    suspects=''
+    for_each_link find_suspects_on_link "$1"
+    for _ in 1 2; do
+        [ -n "$suspects" ] || return 0
+        ask_by_unicast "$suspects"
+        sleep 0.2 || sleep 1
+        unanswered=' '
+        for_each_link find_unanswered_on_link "$suspects"
+        pick out "$suspects" "$unanswered"
+        for item in $picked; do answers="$answers $item"; done
+        pick in "$suspects" "$unanswered"
+        suspects=$picked
+    done
+    for item in $suspects; do silent="$silent $item"; done
+}
+
+forget_on_link() { # ADDRESS...
+    list_neighbours "$@"
+    delete_neighbours "$picked"
+}
+
+# The kernel asks for the addresses as for any neighbour, twice in this time unless it gets an answer. A cache may
+# have answered before the real holder, so addresses with a silent MAC get their second broadcast from here.
 probe() { # LIST -> $answers, a list of NAME/MAC
     for_each_link resolve_on_link "$1"
-    sleep 1.2 || sleep 2
-    answers=''
-    for_each_link collect_answers_on_link "$1"
+    { sleep 1.2 || sleep 2; } &
+    probe_timer=$! answers='' silent=''
+    sleep 0.3 || sleep 1
+    verify_answers "$1"
+    [ -z "$suspects" ] || { for_each_link resolve_again "$suspects"; sleep 0.2 || sleep 1; }
+    wait $probe_timer
+    verify_answers "$1"
+    for_each_link forget_on_link "$1" # The next probe needs the room.
 }
 
 # ---- Before an address is acquired. Each job has one of these files, with the line "UPTIME asking NAME...", and

@@ -31,12 +31,59 @@ static void record_datagram(void *data, const struct holder_peer *to, const char
     sent[sent_size = size] = '\0';
 }
 
+static struct link {
+    bool has_holder;
+    bool has_cache;   /* A switch answers broadcasts for a machine that is dead. */
+    bool has_proxy;   /* The router answers for all addresses. */
+    enum packet lost; /* The holder misses the first packet of this kind. */
+} network;
+
+static struct {
+    int64_t at_ms;
+    enum packet kind;
+} packets[64];
+static size_t packet_count;
+
+static void answer_packet(const struct lease *lease)
+{
+    static const uint8_t holder_mac[] = {2, 0, 0, 0, 0, 1}, dead_mac[] = {2, 0, 0, 0, 0, 2},
+                         router_mac[] = {2, 0, 0, 0, 0, 3};
+    static const struct node_address router = {.bytes = {10, 0, 0, 254}, .device = "eth0"};
+    bool is_broadcast = lease->packet == PACKET_PROBE;
+    bool is_for_holder = is_broadcast || (lease->packet == PACKET_UNICAST_PROBE &&
+                                          memcmp(lease->probe.asked_mac, holder_mac, 6) == 0);
+    if (lease->packet == PACKET_ROUTER_PROBE)
+        holder_note_router(&holder, &router, router_mac);
+    if (is_broadcast && network.has_cache)
+        holder_note_neighbour(&holder, &lease->address, dead_mac);
+    if (is_broadcast && network.has_proxy && !lease->probe.has_asked_router)
+        holder_note_neighbour(&holder, &lease->address, router_mac);
+    if (is_for_holder && lease->packet == network.lost)
+        network.lost = PACKET_NONE;
+    else if (is_for_holder && network.has_holder)
+        holder_note_neighbour(&holder, &lease->address, holder_mac);
+}
+
+static void record_packets(const struct lease *lease)
+{
+    for (unsigned kind = 1; kind <= PACKET_UNICAST_PROBE; kind <<= 1) {
+        if ((lease->packet & kind) == 0 || packet_count == COUNT_OF(packets))
+            continue;
+        packets[packet_count].at_ms = kernel.now_ms;
+        packets[packet_count++].kind = kind;
+    }
+}
+
 static void finish(enum holder_need need)
 {
     for (; need != NEED_NOTHING; need = holder_step(&holder, kernel.now_ms)) {
         if (need == slow_need) {
             kernel.now_ms += 300;
             slow_need = NEED_NOTHING;
+        }
+        if (need == NEED_PACKETS) {
+            record_packets(&holder.leases[0]);
+            answer_packet(&holder.leases[0]);
         }
         kernel_perform(&kernel, &holder, need, need == failing_need);
     }
@@ -177,17 +224,77 @@ TEST(nothing_is_acquired_after_a_step_has_failed, .rows = COUNT_OF(essential_nee
     ck_assert_int_eq(answers_until_ms(), 0);
 }
 
-TEST(an_unproven_address_is_acquired_only_if_no_machine_answers_for_it, .rows = 2)
+/* The times are those at which the probe has its result. */
+static const struct {
+    struct link link;
+    bool is_taken;
+    int64_t after_ms;
+} links[] = {
+    {{.has_cache = false}, false, 1200},
+    {{.has_proxy = true}, false, 1200},
+    {{.has_cache = true}, false, 1350},
+    {{.has_holder = true}, true, 1150},
+    {{.has_holder = true, .lost = PACKET_PROBE}, true, 1250},
+    {{.has_holder = true, .lost = PACKET_UNICAST_PROBE}, true, 1350},
+    {{.has_holder = true, .has_proxy = true}, true, 1150},
+    {{.has_holder = true, .has_cache = true}, true, 1350},
+    {{.has_holder = true, .has_cache = true, .lost = PACKET_PROBE}, true, 1350},
+};
+
+static void probe_until_result(void)
 {
-    bool is_taken = _i == 1;
-    send_line("hold 1 7 b 1400 400 ?^" VIP "/1400");
-    ck_assert_int_eq(answers_until_ms(), 0);
-    run_until(START_MS + 100);
-    if (is_taken)
-        holder_note_neighbour(&holder, &holder.leases[0].address, "02:00:00:00:00:01");
-    run_until(START_MS + 2000);
-    send_line("hold 2 7 b 1400 400 ?^" VIP "/1400");
-    ck_assert_int_eq(answers_until_ms(), is_taken ? 0 : 14000);
+    do {
+        run_until(kernel.now_ms + 10);
+        send_line("hold 1 7 b 1400 400 ?^" VIP "/1400");
+    } while (answers_until_ms() == 0 && strstr(answers, "taken") == NULL && kernel.now_ms < 14000);
+}
+
+TEST(an_unproven_address_is_acquired_only_if_no_machine_answers_a_unicast, .rows = COUNT_OF(links))
+{
+    network = links[_i].link;
+    probe_until_result();
+    ck_assert_int_eq(answers_until_ms(), links[_i].is_taken ? 0 : 14000);
+    ck_assert(!links[_i].is_taken || strstr(answers, "taken " VIP " 02:00:00:00:00:01") != NULL);
+    ck_assert_int_eq(kernel.now_ms - START_MS - 10, links[_i].after_ms);
+}
+
+TEST(an_address_is_contested_only_by_a_machine_that_answers_a_unicast, .rows = COUNT_OF(links))
+{
+    network = links[_i].link;
+    send_line("hold 1 7 b 1600 600 ^" VIP "/1600");
+    run_until(START_MS + 5000);
+    send_line("hold 2 7 b 1600 600 ~" VIP "/1600");
+    ck_assert_int_eq(strstr(answers, "contested") != NULL, links[_i].is_taken);
+}
+
+static size_t count_packets(enum packet kind)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < packet_count; i++)
+        count += packets[i].kind == kind;
+    return count;
+}
+
+/* The leader requests announcements at once, and after a second. */
+TEST(an_address_causes_at_most_three_packets_a_second, .rows = 4)
+{
+    bool probes_first = _i < 3;
+    network = links[probes_first ? _i : 0].link;
+    if (probes_first)
+        probe_until_result();
+    else
+        send_line("hold 1 7 b 1400 400 ^" VIP "/1400");
+    ck_assert_uint_eq(count_packets(PACKET_TO_ALL), 1);
+    ck_assert(probes_first || packet_count == 3);
+    for (int i = 0; i < 2; i++) {
+        send_line("announce " VIP);
+        run_until(kernel.now_ms + 1000);
+    }
+    run_until(kernel.now_ms + 5000);
+    for (unsigned kind = PACKET_TO_ALL; kind <= PACKET_REPLY; kind <<= 1)
+        ck_assert_uint_eq(count_packets(kind), 2);
+    for (size_t i = 3; i < packet_count; i++)
+        ck_assert_int_gt(packets[i].at_ms - packets[i - 3].at_ms, 1000);
 }
 
 static const struct {

@@ -268,13 +268,17 @@ static void begin_session(struct whole_holder *h)
 
 static void answer_probes(struct whole_holder *h)
 {
+    static const uint8_t mac[HOLDER_MAC_BYTES] = {2, 0, 0, 0, 0, 1};
     struct whole *whole = h->node->whole;
     FOR_EACH_LEASE (&h->holder, lease) {
         int32_t vip = kernel_number_of(&h->node->kernel, lease) - 1;
         if (lease->packet == PACKET_PROBE && vip < whole->profile.vips &&
             (whole_node_sees_foreign(h->node, vip) ||
              (!whole->is_responsive && sim_percent(random_of(h), TAKEN_PERCENT))))
-            holder_note_neighbour(&h->holder, &lease->address, "02:00:00:00:00:01");
+            holder_note_neighbour(&h->holder, &lease->address, mac);
+        else if (lease->packet == PACKET_UNICAST_PROBE &&
+                 (whole_node_sees_foreign(h->node, vip) || !whole->is_responsive))
+            holder_note_neighbour(&h->holder, &lease->address, mac);
     }
 }
 
