@@ -21,10 +21,12 @@ sys.path[:1] = [str(HERE.parent / folder) for folder in ("lab", "bench", "")]
 import needs  # noqa: E402
 from outcome import EXIT_LATE, on_uncaught  # noqa: E402
 from result import exit_late, exit_skipped, optimized_build, result_add  # noqa: E402
+from runner.jobs import build_release  # noqa: E402
 from situations.contenders import CONTENDERS  # noqa: E402
 from situations.scores import Message, Request, Score, compute_score, judge_tool  # noqa: E402
 from situations.situation import Situation  # noqa: E402
 from situations.table import GROUPS  # noqa: E402
+from situations.witnesses import HolderCounter  # noqa: E402
 from situations.world import World  # noqa: E402
 
 ROWS = {row.name: row for rows in GROUPS.values() for row in rows}
@@ -70,7 +72,7 @@ def play_inside(build: str, row: Situation, tool: str) -> None:
         print(f"{at:6.1f} s: two holders")
     problems = [message for message in messages if not world.contender.is_recovery(message)]
     score = compute_score(row, requests, world.count_restarts(), problems)._replace(
-        two_holders_s=len(doubles) * world.holders.PERIOD_S, reported_s=reported_s)
+        two_holders_s=len(doubles) * HolderCounter.PERIOD_S, reported_s=reported_s, flaws=world.flaws)
     (folder / "score.json").write_text(json.dumps({**score._asdict(), "delay_s": world.client.longest_delay_s}))
 
 
@@ -128,6 +130,8 @@ class Table:
                 self.misses.setdefault(row.name, []).extend(misses)
                 outcomes[tool].remarks.extend(f"MISSED: {miss}" for miss in misses)
         for tool, outcome in outcomes.items():
+            if outcome.score and tool == "keepalived":  # Those of Ephor are among its misses.
+                outcome.remarks.extend(outcome.score.flaws)
             print_outcome(row, tool, outcome)
             if outcome.score:
                 self.lost_s[f"{GROUP_OF[row.name]}, {tool}"] += outcome.score.lost_s
@@ -183,6 +187,8 @@ def main() -> None:
     wanted = {tool for row in args.rows.values() for tool in row.tools if tool in (args.tools or CONTENDERS)}
     tools = [tool for tool in CONTENDERS
              if tool in wanted and (tool not in ("keepalived", "monit") or needs.have(tool))]
+    for commit in {row.release for row in args.rows.values() if row.release and "pair" in tools}:
+        subprocess.run(build_release(args.build, commit), stdout=sys.stderr, check=False)  # Only its rows need it.
     table, starting = Table(), threading.Lock()
     with multiprocessing.pool.ThreadPool(args.jobs) as pool:
         pending = [(row, {tool: pool.apply_async(play, (args.build, row, tool, starting))

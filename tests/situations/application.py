@@ -54,7 +54,12 @@ def answer(connection: socket.socket, peer: tuple[str, int]) -> None:
     with connection, contextlib.suppress(OSError):
         connection.settimeout(10)
         body = socket.gethostname().ljust(0 if b" /health " in connection.recv(4096) else PAGE_BYTES) + "\n"
-        connection.sendall(f"HTTP/1.0 {work(peer[0])}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        status = work(peer[0].removeprefix("::ffff:"))
+        connection.sendall(f"HTTP/1.0 {status}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+
+def listen() -> socket.socket:
+    return socket.create_server(("", 80), family=socket.AF_INET6, dualstack_ipv6=True)
 
 
 def start() -> None:
@@ -63,7 +68,7 @@ def start() -> None:
     if read("broken"):
         sys.exit("the application cannot start")
     warm_up_s = read_number("warm_up")
-    listener = None if warm_up_s else socket.create_server(("", 80))
+    listener = None if warm_up_s else listen()
     if pid := os.fork():
         with open("application.pid", "w", encoding="utf-8") as file:
             file.write(str(pid))
@@ -73,7 +78,7 @@ def start() -> None:
     for stream in range(3):
         os.dup2(null, stream)
     time.sleep(warm_up_s)
-    listener = listener or socket.create_server(("", 80))
+    listener = listener or listen()
     while True:
         threading.Thread(target=answer, args=listener.accept()).start()
 

@@ -1,6 +1,7 @@
 """What keeps the service available: Ephor, Keepalived, Monit, or nothing. The tools check the same page each second,
 with the same timeout, and send mail to the same server."""
 import concurrent.futures
+import glob
 import json
 import math
 import pathlib
@@ -9,13 +10,15 @@ import time
 from typing import Any
 
 import pair
-from cluster import Cluster
+from cluster import Cluster, Controller
 from lab import TOP, claim, wait_for
+from situations.contender import Contender
 from situations.scores import Message
 from situations.witnesses import PAGER_PORT
-from situations.world import ADDRESSES, APPLICATION, VIP, Contender, World
+from situations.world import ADDRESSES, APPLICATION, World
 
 REPORT_MAX_S = 6  # A controller that hangs never answers.
+FAKETIME = "/usr/lib/*/faketime/libfaketimeMT.so.1"
 FALL = 3  # This is Ephor's default. All tools have it in the rows with Monit.
 
 # The checks are those that "ephorctl setup" writes. All limits and delays have their defaults.
@@ -66,16 +69,19 @@ vrrp_script web {{
     rise 2
     weight {weight}
 }}
-vrrp_instance web {{
+"""
+VRRP_INSTANCE = """
+vrrp_instance {name} {{
     state BACKUP
-    interface eth0
-    virtual_router_id 51
-    priority 100
+    interface {vrrp_interface}
+    virtual_router_id {router_id}
+    priority {priority}
     {preemption}
+    {peers}
     advert_int 1
     smtp_alert
     virtual_ipaddress {{
-        {vip}/32 dev eth0
+        {vip} dev {interface}
     }}
     track_script {{
         web
@@ -103,6 +109,18 @@ check process web with pidfile /run/node/application.pid
 """
 
 
+def make_clock_env(world: World, node: str) -> dict[str, str]:
+    """With this environment, a program adds the seconds in the file NODE.clock to the time of day."""
+    if not world.row.has_clocks:
+        return {}
+    libraries, clock = glob.glob(FAKETIME), world.path(f"{node}.clock")
+    claim(libraries, "libfaketime is missing: apt-get install libfaketime")
+    if not clock.exists():
+        clock.write_text("+0")
+    return dict(LD_PRELOAD=libraries[0], FAKETIME_TIMESTAMP_FILE=str(clock), FAKETIME_CACHE_DURATION="1",
+                FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_DISABLE_SHM="1")
+
+
 class Ephor(Contender):
     """Three controllers on machines of their own; the nodes have ephor-node."""
     controllers = 3
@@ -112,32 +130,43 @@ class Ephor(Contender):
         self.configure(80)
         if self.world.row.machines == 1:
             self.world.add_fixed_address()
-        known_hosts = self.world.path("known_hosts")
-        for node in self.world.nodes:
-            known_hosts.write_text(known_hosts.read_text().replace(ADDRESSES[node], f"{ADDRESSES[node]},{node}.test"))
+        self.write_known_hosts()
         self.form()
         wait_for("web is on n1, and each standby is fit", self.is_ready, every=0.5)
 
-    def configure(self, port: int) -> None:
-        row = self.world.row
-        has_vip = row.machines > 1
-        policy = POLICY.format(
-            nodes=" ".join(f'{host} : {{ address = "{ADDRESSES[host]}"; '
-                           f'transport = "{"ssh" if host in self.world.nodes else "none"}"; }};'
-                           for host in (*self.world.nodes, *row.hosts, *row.servers)),
-            members=", ".join(f'{{ node = "{node}"; priority = {100 - 5 * i}; }}'
-                              for i, node in enumerate(self.world.nodes)),
+    def write_known_hosts(self) -> None:
+        self.world.path("known_hosts").write_text("".join(
+            f"{self.world.addresses[node]},{node}.test {self.world.path(node, 'host_key.pub').read_text()}"
+            for node in self.world.machines))
+
+    def make_policy(self, port: int, nodes: list[str], addresses: list[str]) -> str:
+        row, layout = self.world.row, self.world.row.layout
+        vips = dict(zip(("web", "web2"), addresses if row.machines > 1 else ()))
+        interface = "" if layout.renamed else f'interface = "{layout.interface}"; '
+        definitions = " ".join(f'{name} : {{ address = "{vip}"; {interface}}};' for name, vip in vips.items())
+        return POLICY.format(
+            nodes=" ".join(f'{host} : {{ address = "{self.world.addresses[host]}"; '
+                           f'transport = "{"ssh" if host in nodes else "none"}"; }};'
+                           for host in (*nodes, *row.hosts, *row.servers)),
+            members=", ".join(f'{{ node = "{node}"; priority = {100 - 5 * i}; }}' for i, node in enumerate(nodes)),
             services=" ".join(f'{name} : {{ mode = "observe"; members = ( {{ node = "{host}"; }} ); '
                               'checks = [ "http" ]; };' for name, host in zip(row.services, row.servers)),
             restart=json.dumps([*APPLICATION, "/run/node", "restart"]), port="" if port == 80 else f":{port}",
             retry='retry = "150ms"; ' if self.controllers == 2 else "",
-            vips=f'vips : {{ web : {{ address = "{VIP}"; interface = "eth0"; }}; }};' if has_vip else "",
-            member_vips='vips = [ "web" ]; ' if has_vip else "",
-            receiver=ADDRESSES["cli"], pager_port=PAGER_PORT)
+            vips=f"vips : {{ {definitions} }};" if vips else "",
+            member_vips=f"vips = [ {', '.join(map(json.dumps, vips))} ]; " if vips else "",
+            receiver=f"[{layout.receiver}]" if ":" in layout.receiver else layout.receiver, pager_port=PAGER_PORT)
+
+    def write_policy(self, controller: Any, policy: str) -> None:
+        path = pathlib.Path(controller.home, "ephor.conf")
+        path.write_text(path.read_text().partition("\nnodes : {")[0] + policy)
+
+    def configure(self, port: int) -> None:
+        layout = self.world.row.layout
+        policy = self.make_policy(port, self.world.nodes, [layout.vip] if layout.has_other_pair else layout.vips)
         for controller in self.cluster.all:
-            path = pathlib.Path(controller.home, "ephor.conf")
-            path.write_text(path.read_text().partition("\nnodes : {")[0] + policy)
-        self.lab.edit_all(*row.edits)
+            self.write_policy(controller, policy)
+        self.lab.edit_all(*self.world.row.edits)
 
     def form(self) -> None:
         self.cluster.form()
@@ -193,19 +222,62 @@ class Pair(Ephor):
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.controllers = len(world.nodes)
+        self.spares = {node: Controller(self.lab, f"c{node[1:]}") for node in world.spares}
+        if world.row.release:
+            self.use_programs(f"{self.lab.build}/releases/{world.row.release}")
+
+    def use_programs(self, folder: str) -> None:
+        self.lab.env.update(EPHORD=f"{folder}/ephord", LAB_NODE_PROGRAM=f"{folder}/ephor-node")
 
     def controller(self, node: str) -> Any:
-        return self.cluster[f"c{node[1:]}"]
+        return self.spares.get(node) or self.cluster[f"c{node[1:]}"]
+
+    def install(self, node: str) -> None:
+        controller = self.controller(node)
+        controller.move_to_node(node[1:])
+        controller.address = self.world.addresses[node]
+        controller.env.update(make_clock_env(self.world, node) or
+                              controller.bad_disk_env(self.lab.path(node, "bad-disk")))
+
+    def form_other_pair(self) -> None:
+        """Its cluster and its service have the same names as ours."""
+        first, second = self.spares.values()
+        for controller in first, second:
+            self.write_policy(controller, self.make_policy(80, self.world.spares, [self.world.row.layout.second_vip]))
+        self.cluster.offline("cluster", "init", first.name, first.address, "--dir", f"{first.home}/cluster")
+        first.start()
+        wait_for("the other pair has a policy", lambda: first.json("status").get("cluster", {}).get("policy_index"))
+        self.join(second, first)
+        wait_for("the other pair has two voters", lambda: (first.member(second.name) or {}).get("kind") == "voter")
+        first.ctl("cluster", "tie-breaker", self.world.row.layout.tie_breaker)
+
+    def join(self, controller: Any, inviter: Any) -> None:
+        """The inviter has the key of the CA."""
+        bundle = f"{controller.home}/invitation.bundle"
+        inviter.ctl("cluster", "add", controller.name, controller.address, "--dir", f"{inviter.home}/cluster",
+                    "--out", bundle)
+        self.cluster.offline("cluster", "join", bundle, "--dir", f"{controller.home}/cluster",
+                             "--state-dir", f"{controller.home}/state")
+        controller.start()
+
+    def is_redundant(self) -> bool:
+        return all(pair.pair_of(c).get("taken_over") is False and c.cluster().get("leader") and
+                   all(member["state"] == "ok" and (member["fit"] or member["active"])
+                       for service in c.json("status").get("services", []) for member in service["members"])
+                   for c in self.cluster.all)
 
     def form(self) -> None:
-        self.lab.edit_all(("local : {", f'local : {{ canaries = [ "{pair.GATEWAY}" ];'))
-        for node in self.world.nodes:
-            self.controller(node).move_to_node(node[1:])
-            self.controller(node).env.update(self.controller(node).bad_disk_env(self.lab.path(node, "bad-disk")))
+        layout = self.world.row.layout
+        if not layout.tie_breaker.startswith("fe80:"):  # A canary cannot name its interface.
+            self.lab.edit_all(("local : {", f'local : {{ canaries = [ "{layout.tie_breaker}" ];'))
+        for node in self.world.machines:
+            self.install(node)
+        if layout.has_other_pair:
+            self.form_other_pair()
         self.cluster.form()
         first = self.controller("n1")
         if self.world.row.has_gateway:
-            first.ctl("cluster", "tie-breaker", pair.GATEWAY)
+            first.ctl("cluster", "tie-breaker", layout.tie_breaker)
         self.cluster.service_is("n1")
         if self.controllers == 2:
             pair.lead(self.lab, first.name)
@@ -228,23 +300,44 @@ class Pair(Ephor):
 class Keepalived(Contender):
     def start(self) -> None:
         self.configure(80)
-        self.boot("n1")
-        wait_for("n1 has the address", lambda: self.world.client.request().is_served, every=0.5)
-        for node in self.world.nodes[1:]:
+        nodes = self.world.machines if self.world.row.layout.has_other_pair else self.world.nodes
+        first = ["n1", "n3"] if self.world.row.layout.has_other_pair else ["n1"]
+        for node in first:
             self.boot(node)
+        wait_for("n1 has the address", lambda: self.world.client.request().is_served, every=0.5)
+        for node in nodes:
+            if node not in first:
+                self.boot(node)
         wait_for("all nodes have sent mail", lambda: all(
-            any(node in mail.subject for mail in self.world.mail.messages) for node in self.world.nodes), every=0.5)
+            any(node in mail.subject for mail in self.world.mail.messages) for node in nodes), every=0.5)
+
+    def make_instance(self, node: str, vip: str) -> str:
+        """The second address has an instance of its own, because it may have another family or another holder."""
+        row, layout = self.world.row, self.world.row.layout
+        is_second, interface = vip == layout.second_vip, layout.renamed.get(node, layout.interface)
+        if layout.has_other_pair and is_second != (node in self.world.spares):
+            return ""
+        is_preferred = is_second and node == layout.second_holder == "n2"
+        peers = "\n".join(self.world.addresses[other] for other in self.world.nodes if other != node)
+        return VRRP_INSTANCE.format(
+            name="web2" if is_second else "web", router_id=51 + is_second, priority=150 if is_preferred else 100,
+            preemption="" if row.is_repaired or is_preferred else "nopreempt", vip=vip + layout.vrrp_prefix,
+            interface=interface, vrrp_interface=layout.vrrp_interface or interface,
+            peers=f"unicast_peer {{\n{peers}\n}}" if layout.is_vrrp_unicast else "")
 
     def configure(self, port: int) -> None:
-        weight, preemption = (-50, "") if self.world.row.is_repaired else (0, "nopreempt")
-        for node in self.world.nodes:
+        row = self.world.row
+        for node in self.world.machines:
             self.world.path(node, "keepalived.conf").write_text(
-                KEEPALIVED.format(node=node, address=ADDRESSES[node], port=port, vip=VIP, receiver=ADDRESSES["cli"],
-                                  weight=weight, preemption=preemption,
-                                  fall=FALL if "monit" in self.world.row.tools else 2))
+                KEEPALIVED.format(node=node, address=self.world.addresses[node], port=port,
+                                  receiver=row.layout.receiver, weight=-50 if row.is_repaired else 0,
+                                  fall=FALL if "monit" in row.tools else 2) +
+                "".join(self.make_instance(node, vip) for vip in row.layout.vips))
 
     def boot(self, node: str) -> None:
-        self.lab.lab("on", node[1:], "sh", "-c", "keepalived --use-file=/run/node/keepalived.conf --vrrp --dont-fork "
+        clock = make_clock_env(self.world, node)
+        self.lab.lab("on", node[1:], "env", *map("=".join, clock.items()), "sh", "-c",
+                     "keepalived --use-file=/run/node/keepalived.conf --vrrp --dont-fork "
                      "--log-console --no-syslog --pid=/run/keepalived.pid >>/run/node/keepalived.log 2>&1 </dev/null &")
 
     def stop(self, node: str) -> None:

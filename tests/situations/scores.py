@@ -10,7 +10,6 @@ from situations.situation import Goal, Situation
 
 PERIOD_S = 0.1  # The client begins one request in each period.
 COSTLY_SHARE = 0.1
-SLOWER_MAX_S = 1  # than Keepalived or Monit
 DOWN_MAX_S = 10  # while Keepalived serves and the gateway answers
 STEADY_S = 1  # Less service than this does not end such an outage.
 YIELD_MAX_S = 1  # After two sides have served apart, both may answer for so long.
@@ -46,6 +45,7 @@ class Score(NamedTuple):
     gaps: Sequence[Span] = ()  # The outages; the last one has no end if it stays down.
     two_holders_s: float = 0
     reported_s: float | None = None  # The downtime in Ephor's own report, if a controller has answered.
+    flaws: Sequence[str] = ()  # The row has found these faults, which cost the client nothing.
 
     def sent_to(self, receiver: str) -> list[Message]:
         return [message for message in self.messages if message.receiver == receiver]
@@ -60,6 +60,10 @@ def count_moves(requests: list[Request]) -> int:
 def list_gaps(requests: list[Request]) -> list[Span]:
     changes = [next(series) for _, series in itertools.groupby(requests, lambda request: request.is_served)]
     return [(a.began, b.began) for a, b in itertools.pairwise([*changes, Request(math.inf, True)]) if not a.is_served]
+
+
+def count_busiest_second(times: Sequence[float]) -> int:
+    return max((sum(begin <= at < begin + 1 for at in times) for begin in times), default=0)
 
 
 def compute_score(row: Situation, requests: list[Request], restarts: int, messages: list[Message]) -> Score:
@@ -109,9 +113,9 @@ def judge_speed(row: Situation, ephor: Score, keepalived: Score | None) -> list[
     misses = ["does not serve again"] * ephor.stays_down + ["two holders"] * (ephor.two_holders_s > 0)
     if round(ephor.lost_s, 3) > row.lost_max_s:
         misses.append(f"loses more than {row.lost_max_s} s")
-    if keepalived and not keepalived.stays_down and round(ephor.lost_s - keepalived.lost_s, 3) > SLOWER_MAX_S:
-        misses.append(f"loses over {SLOWER_MAX_S} s more than Keepalived")
-    return misses
+    if keepalived and not keepalived.stays_down and round(ephor.lost_s - keepalived.lost_s, 3) > row.slower_max_s:
+        misses.append(f"loses over {row.slower_max_s} s more than Keepalived")
+    return [*misses, *ephor.flaws]
 
 
 def judge_restraint(ephor: Score) -> list[str]:
@@ -119,13 +123,13 @@ def judge_restraint(ephor: Score) -> list[str]:
             ["moves needlessly"] * (ephor.moves > 0))
 
 
-def judge_repair(ephor: Score, scores: Mapping[str, Score]) -> list[str]:
+def judge_repair(row: Situation, ephor: Score, scores: Mapping[str, Score]) -> list[str]:
     """A tool that stays down sets no limit, because its loss only depends on when the row ends."""
     misses = ["does not serve again"] * ephor.stays_down + ["two holders"] * (ephor.two_holders_s > 0)
     rivals = {tool: scores[tool].lost_s for tool in ("keepalived", "monit")
               if tool in scores and not scores[tool].stays_down}
-    if rivals and round(ephor.lost_s - min(rivals.values()), 3) > SLOWER_MAX_S:
-        misses.append(f"loses over {SLOWER_MAX_S} s more than {min(rivals, key=rivals.__getitem__).title()}")
+    if rivals and round(ephor.lost_s - min(rivals.values()), 3) > row.slower_max_s:
+        misses.append(f"loses over {row.slower_max_s} s more than {min(rivals, key=rivals.__getitem__).title()}")
     return misses
 
 
@@ -160,7 +164,7 @@ def judge_goal(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[s
     if row.goal is Goal.RESTRAINT:
         return judge_restraint(scores[tool])
     if row.goal is Goal.REPAIR:
-        return judge_repair(scores[tool], scores)
+        return judge_repair(row, scores[tool], scores)
     if row.goal is Goal.FIXED and "fixed" in scores:
         return judge(row, scores[tool], scores["fixed"])
     if row.goal is Goal.SERVES_TOO and "keepalived" in scores:
@@ -173,4 +177,6 @@ def judge_tool(row: Situation, tool: str, scores: Mapping[str, Score]) -> list[s
     if tool not in ("ephor", "pair"):
         return None
     misses = judge_goal(row, tool, scores)
-    return misses if scores[tool].reported_s is None else (misses or []) + judge_report(scores[tool])
+    if scores[tool].reported_s is None or not row.judges_report:
+        return misses
+    return (misses or []) + judge_report(scores[tool])

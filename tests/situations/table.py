@@ -1,6 +1,7 @@
 """The situations. The service "web" runs on n1 and n2, and n1 has its address. A row causes faults with the methods
 of World, which repairs all of them when the row's seconds have passed."""
 from situations.hosts import HOSTS
+from situations.networks import NETWORKS
 from situations.pairs import PAIRS, RETURNS
 from situations.repairs import REPAIRS
 from situations.sequences import SEQUENCES
@@ -108,4 +109,4 @@ WEATHER = [row._replace(patience_s=0.5, goal=None, tools=("ephor", "pair", "keep
 )]
 
 GROUPS = {"faults": FAULTS, "weather": WEATHER, "repairs": REPAIRS, "pairs": PAIRS, "hosts": HOSTS,
-          "returns": RETURNS, "sequences": SEQUENCES}
+          "returns": RETURNS, "networks": NETWORKS, "sequences": SEQUENCES}

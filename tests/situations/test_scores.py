@@ -7,7 +7,7 @@ sys.path[0] = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
 from harness import claim, run_cases  # noqa: E402
 from lab.overlaps import Passage, find_overlaps  # noqa: E402
 from situations.scores import PERIOD_S, Message, Request, compute_score, count_moves, judge, loses_more  # noqa: E402
-from situations.scores import judge_tool  # noqa: E402
+from situations.scores import count_busiest_second, judge_tool  # noqa: E402
 from situations.situation import Goal, Situation  # noqa: E402
 
 ROW = Situation("made-up", print, seconds=100 * PERIOD_S)
@@ -89,6 +89,21 @@ def test_goals_of_a_pair():
             (outage(0)._replace(two_holders_s=0.05), outage(0), ["two holders"])):
         found = judge_tool(row, "pair", {"pair": ours, "keepalived": theirs})
         claim(found == expected, f"{found} for {ours} and {theirs}")
+
+
+def test_goals_in_other_networks():
+    row = ROW._replace(goal=Goal.KEEPALIVED, slower_max_s=2, judges_report=False)
+    for ours, expected in (
+            (outage(33)._replace(reported_s=0), []),
+            (outage(34), ["loses over 2 s more than Keepalived"]),
+            (outage(0)._replace(flaws=["false alarm"]), ["false alarm"])):
+        found = judge_tool(row, "pair", {"pair": ours, "keepalived": outage(13)})
+        claim(found == expected, f"{found} for {ours}")
+
+
+def test_the_busiest_second_may_begin_at_any_time():
+    for times, expected in (([], 0), ([0, 1, 2], 1), ([0, 1.8, 1.9, 2.1, 2.7, 2.9], 4)):
+        claim(count_busiest_second(times) == expected, times)
 
 
 def test_goals_of_a_sequence():

@@ -1,5 +1,5 @@
-"""The client, the mail server, the pager, and a neighbour that counts the holders of the address. They run in threads,
-and record times of the monotonic clock."""
+"""The client, the mail server, the pager, and neighbours that count the holders of an address or the ARP packets of a
+machine. They run in threads, and record times of the monotonic clock."""
 import contextlib
 import email
 import email.policy
@@ -13,19 +13,26 @@ import socketserver
 import struct
 import threading
 import time
+from collections.abc import Sequence
 from typing import Any
 
-from situations.scores import PERIOD_S, Message, Request
+from situations.scores import PERIOD_S, Message, Request, count_busiest_second
 
 PAGER_PORT = 8080
+ARP, IPV6, ALL_PROTOCOLS = 0x806, 0x86dd, 3
+BROADCAST = b"\xff" * 6
 WHOLE_ANSWER = re.compile(rb"HTTP/1.0 (\d+) .*?\r\n\r\n(\w+) *\n", re.S)
+
+
+def family_of(address: str) -> socket.AddressFamily:
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
 class Client:
     """Requests do not wait for each other, as with many users. Each has a connection of its own."""
 
-    def __init__(self, address: str, patience_s: float) -> None:
-        self.address = address
+    def __init__(self, addresses: Sequence[str], patience_s: float) -> None:
+        self.addresses = addresses
         self.patience_s = patience_s
         self.requests: list[Request] = []
         self.longest_delay_s = 0.0  # How late a request has begun, which shows an overloaded machine.
@@ -44,10 +51,16 @@ class Client:
             thread.join()
 
     def request(self) -> Request:
+        """It is served only if all addresses answer, and names the node of the first."""
+        first = self.request_from(self.addresses[0])
+        return first._replace(is_served=first.is_served and all(
+            self.request_from(address).is_served for address in self.addresses[1:]))
+
+    def request_from(self, address: str) -> Request:
         began, answer = time.monotonic(), b""
-        with contextlib.suppress(OSError), socket.socket() as connection:
+        with contextlib.suppress(OSError), socket.socket(family_of(address)) as connection:
             connection.settimeout(self.patience_s)
-            connection.connect((self.address, 80))
+            connection.connect((address, 80))
             connected = time.monotonic()
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
             while (left_s := began + self.patience_s - time.monotonic()) > 0:
@@ -71,34 +84,79 @@ class Client:
 class HolderCounter:
     """It asks by ARP on an interface of its own, so that the client learns nothing from the answers."""
     PERIOD_S = 0.05
-    ARP = 0x806
+    PROTOCOL = ARP
+    ANSWERED = slice(28, 32)  # An answer has the address at this place.
 
     def __init__(self, address: str, interface: str) -> None:
-        self.address = socket.inet_aton(address)
+        self.address = socket.inet_pton(family_of(address), address)
+        self.is_answered = False
         self.doubles: list[float] = []  # At these times several machines have answered.
         self.link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK)
-        self.link.bind((interface, self.ARP))
+        self.link.bind((interface, self.PROTOCOL))
+        self.mac: bytes = self.link.getsockname()[4]
         threading.Thread(target=self.run, daemon=True).start()
 
+    def make_request(self) -> bytes:
+        return struct.pack("!6s6sHHHBBH6s10x4s", BROADCAST, self.mac, ARP, 1, 0x800, 6, 4, 1, self.mac, self.address)
+
     def run(self) -> None:
-        own = self.link.getsockname()[4]
-        request = struct.pack("!6s6sHHHBBH6s10x4s", b"\xff" * 6, own, self.ARP, 1, 0x800, 6, 4, 1, own, self.address)
+        request = self.make_request()
         while True:
             holders = set()
             self.link.send(request)
             time.sleep(self.PERIOD_S)
             with contextlib.suppress(BlockingIOError):
-                while packet := self.link.recv(64):
-                    if packet[:6] == own and packet[28:32] == self.address:
-                        holders.add(packet[22:28])
+                while packet := self.link.recv(128):
+                    if packet[:6] == self.mac and packet[self.ANSWERED] == self.address:
+                        holders.add(packet[6:12])
+            self.is_answered |= bool(holders)
             if len(holders) > 1:
                 self.doubles.append(time.monotonic())
+
+
+class Ipv6HolderCounter(HolderCounter):
+    """It sends neighbour solicitations (RFC 4861, 4.3)."""
+    PROTOCOL = IPV6
+    ANSWERED = slice(62, 78)
+
+    def make_request(self) -> bytes:
+        source = socket.inet_pton(socket.AF_INET6, "fe80::c0")
+        group = socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13] + self.address[13:]
+        body = struct.pack("!4x16sBB6s", self.address, 1, 1, self.mac)
+        length, solicitation = 4 + len(body), 135 << 8
+        total = sum(struct.unpack("!30H", source + group + body)) + length + socket.IPPROTO_ICMPV6 + solicitation
+        return struct.pack("!6s6sHIHBB16s16sHH", b"\x33\x33" + group[12:], self.mac, IPV6, 6 << 28, length,
+                           socket.IPPROTO_ICMPV6, 255, source, group, solicitation, -total % 0xffff) + body
+
+
+class ArpMeter:
+    """It counts the ARP packets that arrive at a port of the switch, except for those to one MAC address."""
+    SO_TIMESTAMP = 29  # The kernel's times do not bunch up when this thread is late.
+
+    def __init__(self, port: str, ignored: bytes) -> None:
+        self.ignored = ignored
+        self.times: list[float] = []
+        self.link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+        self.link.setsockopt(socket.SOL_SOCKET, self.SO_TIMESTAMP, 1)
+        self.link.bind((port, ALL_PROTOCOLS))  # A socket for ARP alone would not see frames that the bridge forwards.
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self) -> None:
+        while True:
+            frame, extras, _, (_, protocol, direction, *_) = self.link.recvmsg(64, 64)
+            if protocol == ARP and direction != socket.PACKET_OUTGOING and frame[:6] != self.ignored:
+                seconds, microseconds = struct.unpack("ll", extras[0][2])
+                self.times.append(seconds + microseconds / 1e6)
+
+    def count_peak(self) -> int:
+        return count_busiest_second(list(self.times))
 
 
 class Receiver(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
     def __init__(self, address: tuple[str, int], handler: Any) -> None:
+        self.address_family = family_of(address[0])
         super().__init__(address, handler)
         self.messages: list[Message] = []
         self.is_broken = False

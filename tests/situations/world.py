@@ -9,70 +9,27 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from lab import VIP as VIP, Lab, claim, wait_for
 from overlaps import find_overlaps
-from situations.scores import Message, Request
+from situations.contender import Contender
+from situations.scores import Message, Request, Span
 from situations.situation import Situation
+from situations.wiring import Wiring, run
 from situations.witnesses import PAGER_PORT, Client, HolderCounter, Mail, Pager, Receiver
 from traffic import Traffic
 
 NODES = ("n1", "n2")
 GATEWAY = "c1"  # The lab has this machine also if no controller runs there.
 ADDRESSES = {name: f"10.77.0.{number}" for name, number in dict(
-    n1=11, n2=12, n3=13, cli=50, switch=61, resolver=62, files=63, db1=64, crm1=65, wiki1=66, stranger=67).items()}
+    n1=11, n2=12, n3=13, cli=50, switch=61, resolver=62, files=63, db1=64, crm1=65, wiki1=66, stranger=67,
+    router=68).items()}
 APPLICATION = (sys.executable, "-IS", str(pathlib.Path(__file__).with_name("application.py")))
 WARM_S = 10  # The client is served for so long before the fault. A controller that has just started is more careful.
 CALM_S = 8  # It is served for so long at the end.
 RECOVERY_MAX_S = 60  # It outlasts a wrong entry in the client's ARP cache.
-
-
-def run(*command: str, text: str = "") -> None:
-    subprocess.run(command, input=text, text=True, check=True)
-
-
-class Contender:
-    """It keeps the address on a node. Events that do not apply to it do nothing."""
-    controllers = 1
-
-    def __init__(self, world: "World") -> None:
-        self.world = world
-        self.lab = world.lab
-
-    def start(self) -> None:
-        """Returns when n1 has the address, and n2 could take it."""
-        for node in self.world.nodes:
-            self.boot(node)
-
-    def boot(self, node: str) -> None:
-        """The machine starts its daemon."""
-
-    def hand_over(self, node: str) -> None:
-        """The machine begins to shut down."""
-
-    def stop(self, node: str) -> None:
-        """Returns when its daemon has stopped in order, if it ran."""
-
-    def lose_power(self, node: str) -> None:
-        """The lab ends the processes of the node itself."""
-
-    def check_port(self, port: int) -> None:
-        """An operator changes the health check."""
-
-    def kill_leader(self) -> None:
-        """The leading controller dies."""
-
-    def kill_controllers(self) -> None:
-        """All controllers crash, while their machines go on."""
-
-    def is_recovery(self, message: Message) -> bool:
-        return False
-
-    def query_downtime_s(self) -> float | None:
-        """Returns for how long the service has been down since the fault, if the tool reports that."""
-        return None
 
 
 class World:
@@ -81,11 +38,17 @@ class World:
         self.row = row
         self.lab: Any = Lab(build)
         self.nodes = [f"n{n + 1}" for n in range(row.machines)]
+        self.spares = [f"n{row.machines + n + 1}" for n in range(row.layout.spares)]
+        self.machines = [*self.nodes, *self.spares]
+        self.addresses = ADDRESSES | {node: row.layout.node_address.format(n=node[1:]) for node in self.machines}
+        self.wiring = Wiring(self)
         self.contender = kind(self)
         self.ports = [*self.nodes, *(f"c{n + 1}" for n in range(self.contender.controllers))]
         self.unplugged: set[str] = set()
         self.began = 0.0
-        self.client = Client(VIP, row.patience_s)
+        self.uncounted: list[Span] = []
+        self.flaws: list[str] = []
+        self.client = Client(row.layout.vips, row.patience_s)
         self.traffic: Traffic | None = None
         self.repairs = contextlib.ExitStack()
 
@@ -95,13 +58,15 @@ class World:
         self.path("resolv.conf").write_text(
             f"nameserver {ADDRESSES['resolver'] if 'resolver' in self.row.hosts else '127.0.0.1'}\n")
         run("mount", "--bind", str(self.path("resolv.conf")), "/etc/resolv.conf")
-        self.lab.env["LAB_CONTROLLERS"] = str(self.contender.controllers)
-        self.lab.up(len(self.nodes))
+        if self.row.has_clocks:  # libfaketime names a semaphore after its pid, which other labs have, too.
+            run("mount", "-t", "tmpfs", "shm", "/dev/shm")
+        self.lab.env["LAB_CONTROLLERS"] = str(self.contender.controllers + len(self.spares))
+        self.lab.up(len(self.machines))
         self.lab.tools.pop("watch").kill()  # It would need more processor time than the rest of the lab.
         self.prepare_network()
         self.prepare_services()
-        self.mail = Receiver((ADDRESSES["cli"], 25), Mail)
-        self.pager = Receiver((ADDRESSES["cli"], PAGER_PORT), Pager)
+        self.mail = Receiver((self.row.layout.receiver, 25), Mail)
+        self.pager = Receiver((self.row.layout.receiver, PAGER_PORT), Pager)
         self.contender.start()
         self.client.thread.start()
         wait_for("the client is served", lambda: self.client.is_served_for(WARM_S), every=0.5)
@@ -118,12 +83,13 @@ class World:
             self.ip(node, "link set eth0 gso_max_segs 1")  # The bridge then sees the packets that a wire would carry.
         for host in (*self.row.hosts, *self.row.servers):
             self.add_host(host)
+        self.wiring.prepare()
 
     def prepare_services(self) -> None:
-        for node in self.nodes:
+        for node in self.machines:
             self.path(node, "no-service").touch()
             self.lab.lab("stop-service", node[1:])
-        for host in (*self.nodes, *self.row.servers):
+        for host in (*self.machines, *self.row.servers):
             self.control(host, "start")
             self.set_behaviour(host, delay=self.row.answer_s, start=self.row.start_s, warm_up=self.row.warm_up_s)
         if "resolver" in self.row.hosts:
@@ -131,7 +97,8 @@ class World:
 
     def play(self) -> tuple[list[Request], list[Message]]:
         """Returns the records, with times since the beginning of the fault."""
-        self.holders, self.client.longest_delay_s = HolderCounter(VIP, "eth1"), 0
+        self.holders, self.client.longest_delay_s = self.wiring.start_holder_counters(), 0
+        wait_for("the counters see a holder", lambda: all(counter.is_answered for counter in self.holders))
         self.count_from()
         self.row.cause(self)
         if self.row.is_repaired:
@@ -143,7 +110,7 @@ class World:
         self.client.stop()
         self.lab.check_invariants()
         return ([r._replace(began=r.began - began, connected=r.connected - began)
-                 for r in sorted(self.client.requests)],
+                 for r in sorted(self.client.requests) if not any(a <= r.began < b for a, b in self.uncounted)],
                 [m._replace(at=m.at - began) for m in sorted(self.mail.messages + self.pager.messages)])
 
     def note(self, text: str) -> None:
@@ -152,6 +119,13 @@ class World:
     def count_from(self, at: float | None = None) -> None:
         self.began = at or time.monotonic()
         self.note("the figures begin at 0 s")
+
+    @contextlib.contextmanager
+    def not_counting(self) -> Iterator[None]:
+        """No tool could serve meanwhile, so the figures leave these requests out."""
+        since = time.monotonic()
+        yield
+        self.uncounted.append((since, time.monotonic()))
 
     def wait(self, seconds: float, until: Callable[[], object] | None = None) -> None:
         end = time.monotonic() + seconds
@@ -165,7 +139,7 @@ class World:
     def list_doubles(self) -> list[float]:
         """Returns the periods in which two machines have answered, by ARP or from their containers."""
         overlaps = find_overlaps(self.traffic.take_passages()) if self.traffic else []
-        times = (*self.holders.doubles, *(passage.sent for passage in overlaps))
+        times = (*(at for counter in self.holders for at in counter.doubles), *(passage.sent for passage in overlaps))
         return sorted({(at - self.began) // HolderCounter.PERIOD_S * HolderCounter.PERIOD_S for at in times})
 
     def count_restarts(self) -> int:
@@ -193,7 +167,7 @@ class World:
         self.ip(host, f"addr add {ADDRESSES[host]}/24 dev eth0", "link set eth0 up", "link set lo up")
 
     def control(self, host: str, verb: str) -> None:
-        if host in self.nodes:
+        if host in self.machines:
             self.lab.lab("on", host[1:], *APPLICATION, "/run/node", verb)
         else:
             run(*self.in_network(host), *APPLICATION, str(self.path(host)), verb)
@@ -213,16 +187,20 @@ class World:
 
     def power_on(self, *nodes: str) -> float:
         """Returns the time at which the machines had booted, apart from their daemons."""
-        for node in nodes:
-            for name in ("application.pid", "broken", "bad-disk"):
-                self.path(node, name).unlink(missing_ok=True)
-            self.lab.lab("power", node[1:], "on")
-            self.control(node, "start")
-        self.plug(*nodes)
+        self.boot_without_daemon(*nodes)
         booted = time.monotonic()
         for node in nodes:
             self.start_daemon(node)
         return booted
+
+    def boot_without_daemon(self, *nodes: str) -> None:
+        for node in nodes:
+            for name in ("application.pid", "broken", "bad-disk"):
+                self.path(node, name).unlink(missing_ok=True)
+            self.lab.lab("power", node[1:], "on")
+            self.wiring.configure(node)
+            self.control(node, "start")
+        self.plug(*self.wiring.list_ports(*nodes))
 
     def plug(self, *hosts: str) -> None:
         self.unplugged.difference_update(hosts)
@@ -261,7 +239,7 @@ class World:
         self.repairs.callback(self.ip, "stranger", "link set eth0 down")
 
     def power_off(self, *nodes: str) -> None:
-        self.unplug(*nodes)  # A dead machine closes no connection.
+        self.unplug(*self.wiring.list_ports(*nodes))  # A dead machine closes no connection.
         for node in nodes:
             self.send_signal(node, signal.SIGKILL)
             self.contender.lose_power(node)
