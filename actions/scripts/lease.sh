@@ -52,6 +52,7 @@
 #     -> contested NAME MAC                   The node holds it, and another machine answers for it too.
 #     -> guardless WHY...                     The node can no longer guard addresses.
 #   announce NAME...            The node announces the addresses that it has to its neighbours, at a limited rate.
+#                               It may skip one that it has just acquired.
 #   ports NAME/PROBE/TARGET/PORT,.../NETWORK,...  ...
 #       From the next "hold" or "repeat" on, the PORTs and PROBE are open only while the node has a guarded lease of
 #       NAME. PROBE leads to TARGET, or both are 0. The NETWORKs always reach the PORTs. A session starts without ports.

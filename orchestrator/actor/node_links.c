@@ -154,11 +154,12 @@ static const struct node_link *find_row(const struct actor_node *node, const cha
     bool follows_route = lease_follows_route(interface);
     if (node == NULL || (follows_route && !neighbour_parse_address(address, &parsed)))
         return NULL;
-    for (const struct node_link *row = node->links.rows, *end = row + node->links.count; row < end;
-         row++)
+    for (size_t i = 0; i < node->links.count; i++) {
+        const struct node_link *row = &node->links.rows[i];
         if ((follows_route ? covers(row, &parsed) : strcmp(row->interface, interface) == 0) &&
             (best == NULL || is_better(row, best)))
             best = row;
+    }
     return best;
 }
 
@@ -206,19 +207,26 @@ const char *node_links_explain(const struct actor_node *node, const char *addres
 }
 
 /* A service may create a configured interface when it starts, so its absence says nothing. */
-static bool lacks_link(const struct actor_node *node, const Ephor__Vip *vip)
+static bool lacks_link(const struct actor_node *node, const char *address, const char *interface)
 {
-    const struct node_link *row =
-        has_link(vip) ? find_row(node, vip->address, vip->interface) : NULL;
+    const struct node_link *row = find_row(node, address, interface);
     return row != NULL && (row->state == LINK_DOWN ||
-                           (row->state == LINK_ABSENT && lease_follows_route(vip->interface)));
+                           (row->state == LINK_ABSENT && lease_follows_route(interface)));
+}
+
+bool node_links_lack_carrier(const struct actor_node *node, const char *name)
+{
+    char text[LEASE_NAME_SIZE], *interface = text;
+    text_copy(text, sizeof(text), name);
+    const char *address = strsep(&interface, "@");
+    return interface != NULL && lacks_link(node, address, interface);
 }
 
 void node_links_list_unlinked(const struct actor_node *node, Ephor__Reach *reach)
 {
     const Ephor__Policy *policy = node->actor->policy;
     for (size_t i = 0; node->links.count > 0 && policy != NULL && i < policy->n_vips; i++) {
-        if (!lacks_link(node, policy->vips[i]) ||
+        if (!lacks_link(node, policy->vips[i]->address, policy->vips[i]->interface) ||
             !policy_sites_allow_vip(policy->vips[i], policy->nodes[node->number]))
             continue;
         if (reach->unlinked == NULL)

@@ -32,7 +32,9 @@ int node_links_compare(const char *name, const char *reported);
 const char *node_links_explain(const struct actor_node *node, const char *address,
                                char text[TEXT_SIZE]);
 
-/* Lists the services with an address whose interface has no carrier. The caller frees the array. */
+bool node_links_lack_carrier(const struct actor_node *node, const char *name); /* of a lease */
+
+/* Lists the VIPs whose interfaces have no carrier. The caller frees the array. */
 void node_links_list_unlinked(const struct actor_node *node, Ephor__Reach *reach);
 
 #endif

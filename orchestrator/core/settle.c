@@ -87,6 +87,8 @@ static bool settle_once(struct core *core, int32_t service, struct effects *effe
         else
             data_hold_decides(core, service, NULL, &d);
         steady_settle_held(core, service, &d, effects);
+        if (core->rules >= RULES_PLANNER && d.wake_ms < s->wake_ms)
+            core_service(core, service)->wake_ms = d.wake_ms;
         return false;
     }
     shared_cause_review(core, s);

@@ -43,6 +43,7 @@ import failover  # noqa: E402,F401
 import fast_profile  # noqa: E402,F401
 import first_steps  # noqa: E402,F401
 import fresh_logins  # noqa: E402,F401
+import links  # noqa: E402,F401
 import logins  # noqa: E402,F401
 import gate  # noqa: E402,F401
 import holder  # noqa: E402,F401

@@ -96,6 +96,12 @@ void takeover_on_request(struct quorum *quorum, const Ephor__ClusterRequest *req
     ck_abort_msg("nobody asks for a takeover");
 }
 
+bool gateway_test_wants_change(const struct quorum *quorum)
+{
+    (void)quorum;
+    return false;
+}
+
 void takeover_stamp(const struct quorum *quorum, Ephor__Membership *m, Ephor__Origin origin)
 {
     (void)quorum, (void)m, (void)origin;
