@@ -468,6 +468,13 @@ static void read_key(struct actor_node *node, const char *text)
         lease_sender_beat_all(node->actor);
 }
 
+static void read_links(struct actor_node *node, char *words)
+{
+    if (node_links_read(node, words))
+        announce_changed_link(node);
+    node_report_news(node);
+}
+
 static void read_error(struct actor_node *node, const char *text)
 {
     text_copy(node->problem, sizeof(node->problem), text);
@@ -530,7 +537,7 @@ void lease_reply_parse(struct actor_node *node, const char *line)
     else if (text_starts_with(copy, "guardless "))
         node_guardless(node, copy + 10);
     else if (strcmp(copy, "links") == 0 || text_starts_with(copy, "links "))
-        node_links_read(node, copy + 5);
+        read_links(node, copy + 5);
     else if (text_starts_with(copy, "ports "))
         lease_ports_read_reply(node, copy + 6);
     else if (strcmp(copy, "error unknown line") == 0)

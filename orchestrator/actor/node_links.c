@@ -1,7 +1,6 @@
 #include "orchestrator/actor/node_links.h"
 
 #include "orchestrator/actor/actor.h"
-#include "orchestrator/actor/lease.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
@@ -105,7 +104,7 @@ static bool read_word(struct node_links *links, const struct node_links *before,
     return has_changed;
 }
 
-void node_links_read(struct actor_node *node, char *words)
+bool node_links_read(struct actor_node *node, char *words)
 {
     struct node_links *links = &node->links, before = *links;
     bool needs_announcement = false;
@@ -120,9 +119,7 @@ void node_links_read(struct actor_node *node, char *words)
         needs_announcement |= read_word(links, &before, word);
     free(before.rows);
     node->ports.is_due |= node->ports.count > 0;
-    if (needs_announcement)
-        announce_changed_link(node);
-    node_report_news(node);
+    return needs_announcement;
 }
 
 /* ---------------------------------------------------------------- questions */

@@ -11,8 +11,10 @@
 enum { LEASE_NAME_SIZE = ADDRESS_SIZE + INTERFACE_SIZE };
 
 void node_links_ask(struct actor_node *node); /* on a new channel, and for a new policy */
-void node_links_read(struct actor_node *node, char *words);
 void node_links_close(struct actor_node *node);
+
+/* Returns whether a carrier has returned, or a MAC address has changed. */
+bool node_links_read(struct actor_node *node, char *words);
 
 /* Returns whether an earlier version has refused the question with this answer. */
 bool node_links_note_unknown_line(struct actor_node *node);

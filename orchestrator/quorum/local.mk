@@ -52,7 +52,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/gateway_rule.h \
 	orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair.h \
 	orchestrator/quorum/pair/pair_fence.c \
-	orchestrator/quorum/pair/pair_gateway.c \
+	orchestrator/quorum/pair/pair_gateway.c orchestrator/quorum/pair/pair_role.c \
 	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c \
 	orchestrator/quorum/pair/dropped_file.c orchestrator/quorum/pair/dropped_file.h \
 	orchestrator/quorum/pair/takeover.c \

@@ -84,7 +84,7 @@ static bool has_outage(const struct quorum *q)
 static void find_partner(const struct quorum *q, char host[TEXT_SIZE])
 {
     const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
-    if (partner != NULL && pair_beacons_are_used(q))
+    if (partner != NULL && engine_members(q->engine)->uses_beacons)
         text_split_port(partner->address, host, TEXT_SIZE, &(uint16_t){0});
 }
 

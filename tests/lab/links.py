@@ -34,12 +34,12 @@ def follow_the_carrier(lab: Any) -> None:
     claim(refusal.returncode != 0 and "has no carrier" in refusal.stdout + refusal.stderr, "it returns to n1")
 
 
-@scenario(seconds=15)
+@scenario(controllers=3, seconds=15)
 def a_service_leaves_a_node_without_a_carrier(lab: Any) -> None:
     follow_the_carrier(lab)
 
 
-@scenario(shell=(1, 2), seconds=15)
+@scenario(controllers=3, shell=(1, 2), seconds=15)
 def the_shell_reports_carriers_and_networks(lab: Any) -> None:
     follow_the_carrier(lab)
 

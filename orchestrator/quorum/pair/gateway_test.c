@@ -3,6 +3,7 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/quorum.h"
 
 #include <string.h>
@@ -12,13 +13,34 @@ enum {
     FAILED_MS = 10000, /* A backup router, or a spanning tree that is rapid, takes less. */
 };
 
+/* A controller that has yet to apply an entry of this term may have missed a takeover. */
+bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status)
+{
+    return now_mono_ms() - status->proven_ms < q->fresh_ms && q->machine.term == status->term;
+}
+
+/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
+int64_t pair_gateway_late_ms(const struct quorum *q)
+{
+    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
+    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
+}
+
+void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
+{
+    probe->gateway = roster_gateway(engine_members(q->engine));
+    probe->wait_ms = (uint32_t)q->fresh_ms / 4;
+    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
+    q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
+}
+
 bool gateway_test_is_due(const struct quorum *q)
 {
     return q->pair.probed_ms == 0 || now_mono_ms() - q->pair.probed_ms >=
                                          (q->pair.silent_ms != 0 ? RETEST_MS : PROBE_TEST_MS);
 }
 
-void gateway_test_note(struct quorum *q, const Ephor__LinkProbed *probed)
+void gateway_test_note(struct quorum *q, const Ephor__LinkProbed *probed, bool lacks_beacons)
 {
     struct pair *pair = &q->pair;
     const Ephor__Membership *m = engine_members(q->engine);
@@ -30,7 +52,7 @@ void gateway_test_note(struct quorum *q, const Ephor__LinkProbed *probed)
                     probed->gateway_answers ? " the other controller" : "");
     const char *effect = is_aside ? "the loss of the active machine needs a person"
                                   : "addresses expire if either machine fails";
-    if (problem[0] == '\0' && pair_beacons_are_lost(q)) {
+    if (problem[0] == '\0' && lacks_beacons) {
         text_copy(problem, sizeof(problem),
                   "the network drops the beacons of the other controller; set it with --strict");
         effect = "both machines serve if they lose contact";

@@ -83,15 +83,13 @@ bool pair_open(struct quorum *q, const Ephor__Setup *setup); /* false: out of me
 void pair_close(struct quorum *q);
 void pair_work(struct quorum *q);  /* at each beat, and when the leadership has changed */
 void pair_reset(struct quorum *q); /* The members have changed, or a snapshot has come. */
-void pair_feed_role(const struct quorum *q, Ephor__FeedState *feed);
 void pair_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
+
+/* ---- pair_role.c */
+void pair_feed_role(const struct quorum *q, Ephor__FeedState *feed);
 
 /* ---- pair_gateway.c */
 enum { PROBED_VIPS_MAX = 8 };
-struct engine_status;
-bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status);
-int64_t pair_gateway_late_ms(const struct quorum *q); /* So long without contact starts probes. */
-void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe);
 void pair_gateway_work(struct quorum *q);
 void pair_gateway_take_over(struct quorum *q); /* at each beat, and after each probe */
 void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);

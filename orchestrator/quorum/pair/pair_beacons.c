@@ -105,6 +105,17 @@ static bool is_recent(const struct quorum *q, int64_t ms)
     return ms != 0 && now_mono_ms() - ms < gateway_gap_max_ms(q->fresh_ms);
 }
 
+/* A keeper that gives way asks for them no longer, so they count for a while. */
+static const Ephor__FailedChecks *find_failed_checks(const struct quorum *q)
+{
+    enum { FAILURE_MS = 1500 };
+    const struct repairs *r = &q->repairs;
+    return r->failed != NULL && r->failed->policy_index == quorum_newest(q)->policy_index &&
+                   now_mono_ms() - r->failed_ms < FAILURE_MS
+               ? r->failed
+               : NULL;
+}
+
 static void watch_stalemate(struct quorum *q, const struct engine_status *status)
 {
     struct pair_beacons *b = &q->pair.beacons;
@@ -118,7 +129,7 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .own = controller_hosts_find_member(core, roster_find(m, q->controller)),
             .other = controller_hosts_find_member(core, partner),
             .reach = b->own_reach,
-            .failed = repairs_find_failed_checks(q),
+            .failed = find_failed_checks(q),
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
             .goes_last = q->controller < partner->id});

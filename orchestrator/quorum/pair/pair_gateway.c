@@ -4,7 +4,6 @@
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/proto/envelope.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -19,27 +18,6 @@ static bool is_tested(const struct quorum *q)
 {
     return is_strict(q) || pair_beacons_are_used(q) ||
            engine_members(q->engine)->failed_gateway[0] != '\0';
-}
-
-/* A controller that has yet to apply an entry of this term may have missed a takeover. */
-bool pair_gateway_has_contact(const struct quorum *q, const struct engine_status *status)
-{
-    return now_mono_ms() - status->proven_ms < q->fresh_ms && q->machine.term == status->term;
-}
-
-/* The silence counts from the first probe, so one missed heartbeat starts the probes. */
-int64_t pair_gateway_late_ms(const struct quorum *q)
-{
-    int64_t missed_ms = 3 * q->heartbeat_ms / 2;
-    return missed_ms < q->fresh_ms / 3 ? missed_ms : q->fresh_ms / 3;
-}
-
-void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
-{
-    probe->gateway = roster_gateway(engine_members(q->engine));
-    probe->wait_ms = (uint32_t)q->fresh_ms / 4;
-    link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
-    q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
 }
 
 int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
@@ -106,7 +84,7 @@ void pair_gateway_on_probed(struct quorum *q, const Ephor__LinkProbed *probed)
     if (probe.asked_ms < 0 || probe.asked_ms > probe.ended_ms || probe.ended_ms > now_mono_ms())
         return;
     if (probe.asked_ms > 0 && is_tested(q))
-        gateway_test_note(q, probed);
+        gateway_test_note(q, probed, pair_beacons_are_lost(q));
     if (pair_beacons_are_used(q))
         pair_beacons_on_probed(q, probed);
     if (!is_strict(q) || probe.asked_ms == 0 || probed->beacon.len > 0)

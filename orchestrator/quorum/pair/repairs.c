@@ -14,8 +14,7 @@
 enum {
     ELECTION_MS = 1000, /* A restart waits so long for a leader, which has more evidence. */
     BEGIN_MS = 3000,    /* A restart that has not begun by then is too late. */
-    FAILURE_MS = 1500,
-    HANG_MS = 5000, /* A person may have taken a machine that hung for so long to be off. */
+    HANG_MS = 5000,     /* A person may have taken a machine that hung for so long to be off. */
 };
 
 /* These numbers are above those of the core, and below those of pair_fence.c. */
@@ -198,16 +197,6 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
         if (core_check(keeper.newest, check)->scope == SCOPE_MEMBER)
             restart(q, &keeper, check, failed->ages_ms[i]);
     }
-}
-
-/* A keeper that gives way asks for them no longer, so they count for a while. */
-const Ephor__FailedChecks *repairs_find_failed_checks(const struct quorum *q)
-{
-    const struct repairs *r = &q->repairs;
-    return r->failed != NULL && r->failed->policy_index == quorum_newest(q)->policy_index &&
-                   now_mono_ms() - r->failed_ms < FAILURE_MS
-               ? r->failed
-               : NULL;
 }
 
 static struct repair *find_restart(const struct repairs *r)

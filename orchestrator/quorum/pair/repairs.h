@@ -33,7 +33,6 @@ void repairs_close(struct repairs *repairs);
 void repairs_work(struct quorum *q); /* at each beat */
 void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard);
 void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *failed);
-const Ephor__FailedChecks *repairs_find_failed_checks(const struct quorum *q); /* or NULL */
 
 /* Returns false if the outcome is not that of a repair. */
 bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
