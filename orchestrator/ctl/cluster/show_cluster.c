@@ -132,9 +132,11 @@ static bool print_role(const json_t *cluster, const json_t *pair)
         puts("This controller is the sole voter: it has taken over, and decides alone.\nThe other "
              "one gets its vote back when it has caught up.");
     else if (strcmp(role, "keeper") == 0)
-        puts("This controller is a keeper: it keeps the addresses where they are and restarts "
-             "services,\nbut cannot move anything until the other one is back. If that machine is "
-             "off, run\n'ephorctl cluster takeover'.");
+        printf("This controller is a keeper: it may restart services, but cannot move anything "
+               "until\nthe other one is back. If that machine is off, run 'ephorctl cluster "
+               "takeover'.\n%s\n",
+               json_flag(pair, "keeping") ? "This controller keeps the addresses where they are."
+                                          : "Not all holders confirm their addresses to it.");
     else if (strcmp(role, "watcher") == 0)
         out_line("This controller is a watcher: it only checks and notifies, because %s. It acts "
                  "again when that ends.",
