@@ -78,8 +78,9 @@ static bool note_row(struct node_links *links, const struct node_links *before,
     if (i == ROWS_MAX)
         return false;
     if (i == links->count) {
-        links->rows = realloc(links->rows, ++links->count * sizeof(*row));
-        PRE(links->rows != NULL);
+        struct node_link *rows = realloc(links->rows, ++links->count * sizeof(*row));
+        PRE(rows != NULL);
+        links->rows = rows;
     }
     links->rows[i] = *row;
     return i < before->count && row->state == LINK_UP &&
@@ -222,7 +223,10 @@ bool node_links_lack_carrier(const struct actor_node *node, const char *name)
 void node_links_list_unlinked(const struct actor_node *node, Ephor__Reach *reach)
 {
     const Ephor__Policy *policy = node->actor->policy;
-    for (size_t i = 0; node->links.count > 0 && policy != NULL && i < policy->n_vips; i++) {
+    /* While a policy is adopted, the nodes have their new numbers first. They are asked again. */
+    if (node->links.count == 0 || policy == NULL || node->number >= policy->n_nodes)
+        return;
+    for (size_t i = 0; i < policy->n_vips; i++) {
         if (!lacks_link(node, policy->vips[i]->address, policy->vips[i]->interface) ||
             !policy_sites_allow_vip(policy->vips[i], policy->nodes[node->number]))
             continue;

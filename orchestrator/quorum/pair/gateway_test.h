@@ -6,6 +6,8 @@
 
 #include "orchestrator/proto/ephor.pb-c.h"
 
+#include <stdbool.h>
+
 struct engine_status;
 struct quorum;
 

@@ -41,38 +41,47 @@ static bool awaits_leader(const struct core *core, const struct service *s)
     return is_lost || (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
 }
 
-/* The other controller may reach no node but its own, so nothing may serve on any other. The
- * remaining question is what giving way would gain. */
-int64_t give_way_after_ms(const struct stalemate *s)
+struct reasons {
+    bool is_unfit, has_failed, is_stuck, could_serve;
+};
+
+/* Returns false if the service serves on a node that the other controller may not reach. */
+static bool note_service(const struct stalemate *s, int32_t i, struct reasons *found)
 {
     const struct core *core = s->core;
-    bool is_unfit = false, has_failed = false, is_stuck = false, could_serve = false;
+    const struct service *service = core_service(core, i);
+    bool is_stateless = repair_is_stateless(core, i), is_cut = is_cut_off(s, service);
+    bool is_moving = !s->is_leading && is_stateless && awaits_leader(core, service);
+    found->is_stuck |= is_moving;
+    for (int32_t k = 0; k < service->member_count && !service->is_observed; k++) {
+        int32_t member = service->member_first + k, node = core_member(core, member)->node;
+        found->could_serve |= node == s->own && !is_cut;
+        if (is_moving || !core_is_active(core, member))
+            continue;
+        if (node == s->other)
+            found->is_stuck |= !s->is_leading && s->reaches_holders && is_failing(s, member);
+        else if (node == s->own && is_cut)
+            found->is_unfit = true;
+        else if (node == s->own && is_stateless && is_failing(s, member))
+            found->has_failed = true;
+        else
+            return false;
+    }
+    return true;
+}
+
+int64_t give_way_after_ms(const struct stalemate *s)
+{
+    struct reasons found = {.is_unfit = false};
     if (s->own == NONE || s->other == NONE)
         return NEVER_MS;
-    for (int32_t i = 0; i < core_service_count(core); i++) {
-        const struct service *service = core_service(core, i);
-        bool is_stateless = repair_is_stateless(core, i), is_cut = is_cut_off(s, service);
-        bool is_moving = !s->is_leading && is_stateless && awaits_leader(core, service);
-        is_stuck |= is_moving;
-        for (int32_t k = 0; k < service->member_count && !service->is_observed; k++) {
-            int32_t member = service->member_first + k, node = core_member(core, member)->node;
-            could_serve |= node == s->own && !is_cut;
-            if (is_moving || !core_is_active(core, member))
-                continue;
-            if (node == s->other)
-                is_stuck |= !s->is_leading && s->reaches_holders && is_failing(s, member);
-            else if (node == s->own && is_cut)
-                is_unfit = true;
-            else if (node == s->own && is_stateless && is_failing(s, member))
-                has_failed = true;
-            else
-                return NEVER_MS;
-        }
-    }
-    int64_t wait_ms = has_failed     ? FAILING_MS
-                      : is_unfit     ? UNFIT_MS
-                      : !could_serve ? IDLE_MS
-                      : is_stuck     ? STUCK_MS << s->goes_last
-                                     : NEVER_MS;
+    for (int32_t i = 0; i < core_service_count(s->core); i++)
+        if (!note_service(s, i, &found))
+            return NEVER_MS;
+    int64_t wait_ms = found.has_failed     ? FAILING_MS
+                      : found.is_unfit     ? UNFIT_MS
+                      : !found.could_serve ? IDLE_MS
+                      : found.is_stuck     ? STUCK_MS << s->goes_last
+                                           : NEVER_MS;
     return wait_ms != NEVER_MS && s->goes_last ? wait_ms + IDLE_MS : wait_ms;
 }
