@@ -114,7 +114,9 @@ bool node_links_read(struct actor_node *node, char *words)
     PRE(links->rows != NULL);
     for (size_t i = 0; i < before.count; i++) {
         links->rows[i] = before.rows[i];
-        links->rows[i].state = LINK_ABSENT;
+        /* An interface that is deleted has not got its carrier back. */
+        if (before.rows[i].state != LINK_DOWN || before.rows[i].length >= 0)
+            links->rows[i].state = LINK_ABSENT;
     }
     for (char *word; (word = strsep(&words, " ")) != NULL;)
         needs_announcement |= read_word(links, &before, word);

@@ -293,7 +293,8 @@ def service_leaves_a_node_that_lost_its_interface(lab):
     """It works there, and nobody can reach it."""
     for n in (1, 2):
         lab.lab("on", n, "ip", "link", "add", "front0", "type", "veth", "peer", "name", "front1")
-        lab.lab("on", n, "ip", "link", "set", "front0", "up")
+        for name in ("front0", "front1"):  # Without its peer, it has no carrier.
+            lab.lab("on", n, "ip", "link", "set", name, "up")
     lab.start()
     lab.settled()
     lab.lab("on", 1, "ip", "link", "del", "front0")
