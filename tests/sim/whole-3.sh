@@ -29,4 +29,6 @@
 ./whole --servers 3 --seed 1800100000078 || exit 1
 # A boot makes a member a good place again, and so condemns one on a failing node.
 ./whole --servers 3 --seed 9230000257 || exit 1
+# One entry brings two places back, which condemns a member on a failing node.
+./whole --servers 3 --seed 1044 || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16

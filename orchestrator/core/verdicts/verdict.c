@@ -355,9 +355,12 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
 void verdict_refresh_member(struct core *core, int32_t member, struct effects *effects)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
+    bool was_down = core_member(core, member)->verdict == STATE_CRITICAL;
     refresh_member(core, member, effects);
+    /* One entry can bring several places back, so none of them looks like the first. */
+    bool is_back = was_down && core_member(core, member)->verdict != STATE_CRITICAL;
     if (core->rules < RULES_EVIDENCE || core->critical_nodes == 0 ||
-        health_count_places(core, s, 2) > 1)
+        (!is_back && health_count_places(core, s, 2) > 1))
         return;
     stale_service(core, core_member(core, member)->service);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
