@@ -162,7 +162,7 @@ announce_if_here() { # LIST
 announce_queue='' announcer=''
 ANNOUNCE_QUEUE_MAX=200000 # bytes; the leader repeats its request for an address that is not seen
 
-# The leader requests an announcement as soon as it hears of an acquisition, which has just sent one.
+# The leader requests an announcement as soon as it learns of an acquisition, which has just sent one.
 just_announced=' ' announced_at=0
 ECHO_CS=50
 forget_old_announcements() {
