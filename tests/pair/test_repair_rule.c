@@ -32,6 +32,7 @@ static const struct row {
     bool is_paused, is_frozen, is_observed, in_maintenance, is_fenced, is_moving, is_standby;
     bool is_stop_failed, is_releasing, is_granted, is_uncommitted, has_no_command, is_restarting;
     bool needs_two, is_on_probation;
+    uint32_t own_tries;
     int32_t own_ago_ms, logged_ago_ms, age_ms;
 } rows[] = {
     {true, true, .is_stale = false},
@@ -62,6 +63,8 @@ static const struct row {
     {true, false, .is_on_probation = true},
     {true, true, .own_ago_ms = GRACE_MS},
     {true, false, .own_ago_ms = GRACE_MS, .age_ms = 1},
+    {true, false, .own_ago_ms = GRACE_MS, .own_tries = 1},
+    {true, true, .own_ago_ms = 30000, .own_tries = 1},
     {true, true, .own_ago_ms = GRACE_MS, .logged_ago_ms = WINDOW_MS},
     {true, false, .own_ago_ms = GRACE_MS, .logged_ago_ms = WINDOW_MS - 1},
 };
@@ -109,11 +112,11 @@ TEST(each_obstacle_prevents_a_repair, .rows = COUNT_OF(rows))
 {
     const struct row *row = &rows[_i];
     const struct keeper keeper = {b.core, b.core, 1, !row->is_stale, b.at_ms};
-    struct budget own = {.count = 0};
+    struct own_restarts own = {.tries = row->own_tries};
     arrange_service(row);
     arrange_cluster(row);
     if (row->own_ago_ms > 0)
-        budget_spend(&own, b.at_ms - row->own_ago_ms);
+        budget_spend(&own.times, b.at_ms - row->own_ago_ms);
     ck_assert_int_eq(repair_may_restore(&keeper, 0), row->restores);
     ck_assert_int_eq(repair_may_restart(&keeper, 0, row->age_ms, &own), row->restarts);
 }
@@ -122,14 +125,28 @@ TEST(a_default_budget_only_slows_the_restarts, .rows = 4)
 {
     struct service_settings *settings = service_settings(core_service(b.core, 0));
     const struct keeper keeper = {b.core, b.core, 1, true, b.at_ms};
-    struct budget own = {.count = 0};
+    struct own_restarts own = {.tries = DEFAULT_RESTARTS};
     arrange_service(&rows[0]);
     arrange_cluster(&rows[0]);
     settings->restart_budget = DEFAULT_RESTARTS;
     settings->restart_window_ms = DEFAULT_RESTART_WINDOW_MS;
     settings->written_budgets = _i / 2 ? WRITTEN_RESTARTS : 0;
     for (int i = 0; i < DEFAULT_RESTARTS; i++)
-        budget_spend(&own, b.at_ms - 60000 + _i % 2);
+        budget_spend(&own.times, b.at_ms - 60000 + _i % 2);
+    ck_assert_int_eq(repair_may_restart(&keeper, 0, 0, &own), _i == 0);
+}
+
+TEST(a_failed_command_is_repeated_as_soon_as_under_a_leader, .rows = 2)
+{
+    struct service_settings *settings = service_settings(core_service(b.core, 0));
+    const struct keeper keeper = {b.core, b.core, 1, true, b.at_ms};
+    struct own_restarts own = {.tries = 1, .has_failed = true};
+    arrange_service(&rows[0]);
+    arrange_cluster(&rows[0]);
+    settings->restart_budget = DEFAULT_RESTARTS;
+    settings->restart_window_ms = DEFAULT_RESTART_WINDOW_MS;
+    settings->written_budgets = 0;
+    budget_spend(&own.times, b.at_ms - 2000 + _i);
     ck_assert_int_eq(repair_may_restart(&keeper, 0, 0, &own), _i == 0);
 }
 

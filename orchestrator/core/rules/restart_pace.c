@@ -68,8 +68,21 @@ static int64_t choose_pause_ms(uint32_t tries, bool has_failed)
     return long_ms < LONGEST_START_MS ? long_ms : LONGEST_START_MS;
 }
 
-/* The tries that come before a move have no pause. A short window asks for short pauses, but a move
- * has to get its turn after the grace, however long that is. */
+/* The tries that come before a move have no pause, and a short window asks for short pauses. */
+int64_t restart_pace_pause_ms(const struct service_settings *settings, uint32_t tries,
+                              bool has_failed)
+{
+    if (tries == 0 || tries < settings->restart_tries)
+        return 0;
+    int64_t pause_ms = choose_pause_ms(tries, has_failed);
+    /* Quick tries would spend a hard budget before the cause ends. */
+    if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
+        pause_ms = START_PAUSE_MS;
+    int64_t most_ms = (int64_t)tries * settings->restart_window_ms / 2;
+    return pause_ms < most_ms ? pause_ms : most_ms;
+}
+
+/* A move has to get its turn after the grace, however long that is. */
 static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can_move)
 {
     const struct member_instance *instance = ledger_instance_of(core, member);
@@ -81,12 +94,8 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
         return 0;
     if (can_move)
         return instance->restarted_ms + settings->restart_grace_ms + START_PAUSE_MS;
-    int64_t pause_ms = choose_pause_ms(tries, instance->is_restart_failed);
-    /* Quick tries would spend a hard budget before the cause ends. */
-    if (settings_limit_restarts(settings) && pause_ms < START_PAUSE_MS)
-        pause_ms = START_PAUSE_MS;
-    int64_t most_ms = (int64_t)tries * settings->restart_window_ms / 2;
-    return instance->restarted_ms + (pause_ms < most_ms ? pause_ms : most_ms);
+    return instance->restarted_ms +
+           restart_pace_pause_ms(settings, tries, instance->is_restart_failed);
 }
 
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member)

@@ -26,6 +26,11 @@ enum { LONGEST_START_MS = 300000 };
 /* The open restart of this member spares a start of up to this age. Returns 0 if it spares none. */
 int64_t restart_pace_spare_ms(const struct core *core, int32_t member);
 
+/* Returns the pause after so many tries, if no other member can take over. `has_failed` is about
+ * the last command. */
+int64_t restart_pace_pause_ms(const struct service_settings *settings, uint32_t tries,
+                              bool has_failed);
+
 /* Returns when the pause after the member's last try ends, or 0. */
 int64_t restart_pace_pause_end_ms(const struct core *core, int32_t member);
 

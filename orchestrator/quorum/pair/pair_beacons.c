@@ -108,10 +108,9 @@ static bool is_recent(const struct quorum *q, int64_t ms)
 /* A keeper that gives way asks for them no longer, so they count for a while. */
 static const Ephor__FailedChecks *find_failed_checks(const struct quorum *q)
 {
-    enum { FAILURE_MS = 1500 };
     const struct repairs *r = &q->repairs;
     return r->failed != NULL && r->failed->policy_index == quorum_newest(q)->policy_index &&
-                   now_mono_ms() - r->failed_ms < FAILURE_MS
+                   now_mono_ms() - r->failed_ms < FAILED_CHECK_MS
                ? r->failed
                : NULL;
 }

@@ -16,7 +16,10 @@ struct repair {
     char text[TEXT_SIZE];
     uint32_t count;
     struct budget times; /* by the monotonic clock */
+    uint32_t tries;      /* restarts since the member last worked */
+    int64_t failing_ms;  /* when it was last known not to work */
     uint64_t version;    /* of the file that has the latest one */
+    bool has_failed;     /* The last of these tries has ended with an error. */
     bool is_open;        /* The latest one is to be carried out. */
 };
 

@@ -3,6 +3,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/questions.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
@@ -11,7 +12,6 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/restart_pace.h"
-#include "orchestrator/core/rules/tie_walk.h"
 
 bool repair_is_stateless(const struct core *core, int32_t service)
 {
@@ -79,34 +79,26 @@ bool repair_may_restore(const struct keeper *k, int32_t i)
     return member != NONE && may_repair(k, member);
 }
 
-static bool has_budget(const struct keeper *k, const struct member *m, int64_t age_ms,
-                       const struct budget *own)
+static bool is_due(const struct keeper *k, const struct member *m, int64_t age_ms,
+                   const struct own_restarts *own)
 {
     const struct service_settings *settings = service_settings(core_service(k->newest, m->service));
     const struct budget *logged = &core_member_more(k->newest, m)->restarts;
     int64_t failed_ms = k->at_ms - age_ms;
+    int64_t pause_ms = restart_pace_pause_ms(settings, own->tries, own->has_failed);
+    if (!own->has_failed && pause_ms < settings->restart_grace_ms)
+        pause_ms = settings->restart_grace_ms;
     if ((ledger_is_busy(m) && failed_ms < m->wake_ms) ||
-        budget_used(own, failed_ms, settings->restart_grace_ms) > 0)
+        budget_used(&own->times, failed_ms, pause_ms) > 0)
         return false;
-    if (!settings_limit_restarts(settings) && budget_used(logged, k->at_ms, OUTAGE_PAUSE_MS) == 0 &&
-        budget_used(own, k->at_ms, OUTAGE_PAUSE_MS) == 0)
-        return true;
-    return budget_used(logged, k->at_ms, settings->restart_window_ms) +
-               budget_used(own, k->at_ms, settings->restart_window_ms) <
-           settings->restart_budget;
+    return !settings_limit_restarts(settings) ||
+           budget_used(logged, k->at_ms, settings->restart_window_ms) +
+                   budget_used(&own->times, k->at_ms, settings->restart_window_ms) <
+               settings->restart_budget;
 }
 
-static bool has_stopping_user(const struct core *core, int32_t service)
-{
-    struct tie_walk walk;
-    tie_walk_begin(&walk, core, service, WALK_UP);
-    for (int32_t i; (i = tie_walk_next(&walk)) != NONE;)
-        if (service_has_stop(core_service(core, i)) || core_service(core, i)->is_clone)
-            return true;
-    return false;
-}
-
-bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const struct budget *own)
+bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms,
+                        const struct own_restarts *own)
 {
     const struct core *core = k->newest;
     const struct check *check = core_check(core, i);
@@ -119,9 +111,9 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms, const
      * order. */
     if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
         (s->is_tied && service_data(core, m->service).is_single) ||
-        has_stopping_user(core, m->service))
+        order_find_user_of(core, check->target) != NONE)
         return false;
     if (core_has_rival(core, check->target) || core_is_being_stopped(core, check->target))
         return false;
-    return s->can_restart && may_repair(k, check->target) && has_budget(k, m, age_ms, own);
+    return s->can_restart && may_repair(k, check->target) && is_due(k, m, age_ms, own);
 }

@@ -139,6 +139,12 @@ bool repairs_restore(const struct quorum *q, int32_t i)
 
 /* ---------------------------------------------------------------- services */
 
+static bool may_begin_restart(const struct quorum *q)
+{
+    return q->repairs.restart.order == 0 && q->clock_health.is_responsive &&
+           now_mono_ms() - q->repairs.since_ms >= ELECTION_MS;
+}
+
 static void restart(struct quorum *q, const struct keeper *keeper, int32_t check, int64_t age_ms)
 {
     struct repairs *r = &q->repairs;
@@ -147,17 +153,26 @@ static void restart(struct quorum *q, const struct keeper *keeper, int32_t check
     const struct service *s = core_service(core, m->service);
     const char *node = core_node(core, m->node)->name;
     struct repair *repair = repair_log_find(&r->log, "", service_name(s), node);
-    struct budget own = {.count = 0};
-    if (repair != NULL)
-        own = repair->times;
+    struct own_restarts own = {.tries = 0};
     int64_t now_ms = now_mono_ms();
-    for (uint32_t i = 0; i < own.count; i++)
-        own.at_ms[i] += keeper->at_ms - now_ms;
-    if (!obeys(r, node) || !repair_may_restart(keeper, check, age_ms, &own))
+    if (repair != NULL) {
+        if (now_ms - repair->failing_ms >= FAILED_CHECK_MS) {
+            repair->tries = 0;
+            repair->has_failed = false;
+        }
+        repair->failing_ms = now_ms;
+        own = (struct own_restarts){repair->times, repair->tries, repair->has_failed};
+    }
+    for (uint32_t i = 0; i < own.times.count; i++)
+        own.times.at_ms[i] += keeper->at_ms - now_ms;
+    if (!may_begin_restart(q) || !obeys(r, node) ||
+        !repair_may_restart(keeper, check, age_ms, &own))
         return;
     repair = repair_log_add(&r->log, "", service_name(s), node);
     if (repair == NULL)
         return;
+    repair->tries++;
+    repair->failing_ms = now_ms;
     text_format(repair->text, sizeof(repair->text), "check %s failed",
                 core_check_name(core, core_check(core, check)));
     log_warning("repair", "%s on %s: restarting it without a leader, because %s", repair->service,
@@ -170,12 +185,6 @@ static void restart(struct quorum *q, const struct keeper *keeper, int32_t check
     text_copy(r->restart.service, NAME_SIZE, repair->service);
     text_copy(r->restart.node, NAME_SIZE, node);
     repair_log_save(&r->log);
-}
-
-static bool may_begin_restart(const struct quorum *q)
-{
-    return q->repairs.restart.order == 0 && is_active(q) && q->clock_health.is_responsive &&
-           now_mono_ms() - q->repairs.since_ms >= ELECTION_MS;
 }
 
 void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *failed)
@@ -191,7 +200,7 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
         q->repairs.failed = message_copy(failed);
         q->repairs.failed_ms = now_mono_ms();
     }
-    for (size_t i = 0; i < failed->n_checks && may_begin_restart(q); i++) {
+    for (size_t i = 0; i < failed->n_checks && is_active(q); i++) {
         const struct keeper keeper = describe_keeper(q);
         int32_t check = (int32_t)failed->checks[i];
         if (core_check(keeper.newest, check)->scope == SCOPE_MEMBER)
@@ -218,17 +227,18 @@ int32_t repairs_find_restart(const struct quorum *q)
 }
 
 /* restart_grace counts from the end of the command. */
-static void end_restart(struct quorum *q, const char *result, const char *text)
+static void end_restart(struct quorum *q, enum order_result result, const char *text)
 {
     struct repair *repair = find_restart(&q->repairs);
     q->repairs.restart.order = 0;
     if (repair == NULL)
         return;
     size_t used = strlen(repair->text);
-    text_format_words(repair->text + used, sizeof(repair->text) - used, "; outcome: %s%s%s", result,
-                      text[0] == '\0' ? "" : ", ", text);
+    text_format_words(repair->text + used, sizeof(repair->text) - used, "; outcome: %s%s%s",
+                      result_name(result), text[0] == '\0' ? "" : ", ", text);
     log_info("repair", "%s on %s: %s", repair->service, repair->node, repair->text);
     repair->is_open = false;
+    repair->has_failed = result == RESULT_FAILED;
     repair->times.at_ms[0] = now_mono_ms();
     q->repairs.log.version++;
 }
@@ -241,7 +251,7 @@ bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome)
     text_sanitize(text, sizeof(text), outcome->text, strlen(outcome->text));
     if (outcome->order == q->repairs.restart.order &&
         (uint32_t)outcome->result <= EPHOR__RESULT__RESULT_DECLINED)
-        end_restart(q, result_name((enum order_result)outcome->result), text);
+        end_restart(q, (enum order_result)outcome->result, text);
     return true;
 }
 
@@ -290,8 +300,8 @@ void repairs_work(struct quorum *q)
         r->index_ms = r->beat_ms;
     }
     if (r->restart.order != 0 && (r->beat_ms >= r->restart.end_ms || !q->pair.is_leaderless))
-        end_restart(q, "unknown", "");
-    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX && may_begin_restart(q); i++)
+        end_restart(q, RESULT_UNKNOWN, "");
+    for (uint32_t i = 0; i < QUORUM_CHECKERS_MAX && is_active(q); i++)
         link_send(q->checkers[i].link, MESSAGE_OF(LIST_FAILED_CHECKS, list_failed_checks, &now),
                   -1);
     repair_log_propose(q);

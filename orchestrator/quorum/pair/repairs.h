@@ -7,6 +7,8 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/quorum/pair/repair_log.h"
 
+enum { FAILED_CHECK_MS = 1500 }; /* A check that is not reported for so long has passed. */
+
 struct repair_restart { /* There is one at a time. */
     uint64_t order;     /* 0: There is none. */
     char service[NAME_SIZE], node[NAME_SIZE];
