@@ -16,6 +16,12 @@
     X(PAIR_APART, "pair-apart", "ONE-HOLDER",                                                      \
       "If an assumption of this section fails, both nodes may answer until the controllers "       \
       "reach each other.")                                                                         \
+    X(UNATTENDED, "unattended", "ONE-HOLDER", \
+      "If the controller of one of two holders has stopped or hangs, its address ends when the " \
+      "two meet or its lease ends.") \
+    X(HUNG_PROBE, "hung-probe", "ONE-HOLDER", \
+      "Without beacons, a machine that hangs between its probe and the acquisition can add an " \
+      "address that the other one has taken meanwhile.") \
     X(PAIR_PRIMARIES, "pair-primaries", "ONE-PRIMARY",                                             \
       "The controller next to the old primary then goes on extending its lease, so there can be "  \
       "two primaries until they meet again and a person chooses one.")                             \
@@ -79,6 +85,14 @@
     X(STALEMATE, "stalemate", "ACTS-IF-POSSIBLE",                                                  \
       "While the controllers receive only each other's beacons, a service can stay on a failed "   \
       "member.")                                                                                   \
+    X(STOP_LEASE, "stop-lease", "ACTS-IF-POSSIBLE", \
+      "A holder that is out of reach, and may have the long lease of an orderly stop, is waited " \
+      "for until that lease has ended.") \
+    X(KEPT_DATABASE, "kept-database", "ACTS-IF-POSSIBLE", \
+      "While a sole voter that has stopped or lost its disk still keeps a database, the other " \
+      "controller does not take over.") \
+    X(SET_ASIDE, "set-aside", "ACTS-IF-POSSIBLE", \
+      "While a gateway is set aside, the loss of the active machine needs a person.") \
     X(PAIR_KEEPER, "pair-keeper", "LEADER-FRESH",                                                  \
       "Either of two controllers with Raft extends leases while the other one is missing.")        \
     X(LEADERLESS_REPAIR, "leaderless-repair", "JOURNALED, LEADER-FRESH",                           \

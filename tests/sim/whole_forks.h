@@ -25,11 +25,12 @@ struct whole_forks {
     bool was_stopped[FORKS_MACHINES];  /* The last run of its controller has ended in order. */
     bool was_split;
 
-    bool has_chosen;                  /* A person has chosen between the copies. */
-    int64_t apart_us[2];              /* when two holders of each address were last allowed */
-    int64_t unfit_us[FORKS_MACHINES]; /* when it last had a fault, or lacked the gateway */
-    uint32_t lives;                   /* of both machines, which fence devices change, too */
-    int64_t served_us;                /* when s2 last served */
+    bool has_chosen;                     /* A person has chosen between the copies. */
+    int64_t apart_us[2];                 /* when two holders of each address were last allowed */
+    int64_t excused_us[EXCEPTION_COUNT]; /* until when each of those that last a while applies */
+    int64_t unfit_us[FORKS_MACHINES];    /* when it last had a fault, or lacked the gateway */
+    uint32_t lives;                      /* of both machines, which fence devices change, too */
+    int64_t served_us;                   /* when s2 last served */
 };
 
 /* ---- whole_forks.c */

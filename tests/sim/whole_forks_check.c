@@ -6,8 +6,10 @@
  *                     promotion has given up, or that a person has put at stake by --accept-loss.
  *   DATA-FIRST        A promotion gives up no write that was confirmed by a standby, or made
  *                     after a proven takeover that its history lacks. A rejoin discards only what
- * was given up. Each policy and request is in the last history, or in a report. ACTS-IF-POSSIBLE
- * With beacons, s2 serves if a sound machine has had the gateway for 10 s. */
+ *                     was given up. Each policy and request is in the last history, or in a report.
+ *   ACTS-IF-POSSIBLE  With beacons, s2 serves if a sound machine has had the gateway for 10 s.
+ *
+ * Whatever else may pass is a row of exceptions.h. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "tests/sim/whole_forks.h"
@@ -145,13 +147,32 @@ void whole_forks_check_promoted(const struct whole_node *node)
 
 /* ---- addresses */
 
-/* A pair that has set its gateway aside has no tie-breaker. */
-static enum forks_tie_breaker tie_breaker_of(const struct whole *whole)
+static void extend_excuse(struct whole *whole, enum exception which, bool applies, int64_t for_us)
+{
+    if (applies)
+        whole->forks->excused_us[which] = whole->world->now_us + for_us;
+}
+
+static bool is_excused(struct whole *whole, enum exception which)
+{
+    return whole_excuse(whole, which, whole->world->now_us <= whole->forks->excused_us[which]);
+}
+
+static bool is_set_aside(const struct whole *whole)
 {
     return whole_members_of(&whole->controllers[1])->failed_gateway[0] != '\0' ||
-                   whole_members_of(&whole->controllers[2])->failed_gateway[0] != '\0'
-               ? FORKS_NO_TIE_BREAKER
-               : whole->forks->tie_breaker;
+           whole_members_of(&whole->controllers[2])->failed_gateway[0] != '\0';
+}
+
+static enum forks_tie_breaker tie_breaker_of(const struct whole *whole)
+{
+    return is_set_aside(whole) ? FORKS_NO_TIE_BREAKER : whole->forks->tie_breaker;
+}
+
+static int count_alone(const struct whole *whole)
+{
+    return whole_members_is_alone(&whole->controllers[1]) +
+           whole_members_is_alone(&whole->controllers[2]);
 }
 
 /* Without beacons, the controllers only hear each other through their port. Then both must have
@@ -161,12 +182,8 @@ static bool are_apart(const struct whole *whole, int32_t vip)
     enum forks_tie_breaker kind = tie_breaker_of(whole);
     if (whole->link.is_split || kind == FORKS_BEACONS)
         return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
-    int alone = whole_members_is_alone(&whole->controllers[1]) +
-                whole_members_is_alone(&whole->controllers[2]);
-    if (alone == 2 && (whole->nodes[0].is_hung || whole->nodes[1].is_hung))
-        return true; /* Its probe may be from before the hang. */
     int needed = vip == FORKS_WEB && kind != FORKS_STRICT ? 1 : 2;
-    return whole->world->cut[1][2] && alone >= needed;
+    return whole->world->cut[1][2] && count_alone(whole) >= needed;
 }
 
 /* No controller is left there that could end a lease early. */
@@ -175,19 +192,30 @@ static bool is_unattended(const struct whole_controller *c)
     return c->server->state == SIM_CRASHED || c->host->is_hung;
 }
 
+/* With beacons, a controller notices its hang before it acquires anything. */
+static bool may_have_old_probe(const struct whole *whole)
+{
+    return tie_breaker_of(whole) != FORKS_BEACONS && count_alone(whole) == 2 &&
+           (whole->nodes[0].is_hung || whole->nodes[1].is_hung);
+}
+
 void whole_forks_check_now(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
+    extend_excuse(whole, EXCEPTION_HUNG_PROBE, may_have_old_probe(whole), YIELDS_US);
     for (int32_t v = 0; v < whole->profile.vips; v++) {
         if (are_apart(whole, v))
             forks->apart_us[v] = whole->world->now_us;
         if (!whole_node_holds(&whole->nodes[0], v) || !whole_node_holds(&whole->nodes[1], v))
             continue;
         if (!whole_excuse(whole, EXCEPTION_PAIR_APART,
-                          whole->world->now_us <= forks->apart_us[v] + YIELDS_US))
+                          whole->world->now_us <= forks->apart_us[v] + YIELDS_US) &&
+            !is_excused(whole, EXCEPTION_HUNG_PROBE) && !is_excused(whole, EXCEPTION_UNATTENDED))
             sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
-        if (is_unattended(&whole->controllers[1]) || is_unattended(&whole->controllers[2]))
-            forks->apart_us[v] = whole->world->now_us;
+        extend_excuse(whole, EXCEPTION_UNATTENDED,
+                      is_unattended(&whole->controllers[1]) ||
+                          is_unattended(&whole->controllers[2]),
+                      YIELDS_US);
     }
 }
 
@@ -238,24 +266,36 @@ static bool answers_on_stop_lease(const struct whole_node *node)
            node->addresses[FORKS_WEB].ends_us - whole_node_uptime_us(node) > SERVES_US / 2;
 }
 
-/* ACTS-IF-POSSIBLE demands nothing that the invariants named above forbid. */
+/* The time to serve counts from the end of these. */
+static void extend_delays(struct whole *whole)
+{
+    extend_excuse(whole, EXCEPTION_SET_ASIDE, is_set_aside(whole), SERVES_US);
+    for (int32_t n = 0; n < FORKS_MACHINES; n++) {
+        const struct whole_controller *c = &whole->controllers[n + 1];
+        extend_excuse(whole, EXCEPTION_STOP_LEASE,
+                      awaits_stop_lease(c) || answers_on_stop_lease(&whole->nodes[n]), SERVES_US);
+        extend_excuse(whole, EXCEPTION_KEPT_DATABASE, only_keeps_database(c), SERVES_US);
+    }
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
     int64_t now_us = whole->world->now_us;
+    extend_delays(whole);
     if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
         forks->served_us = now_us;
-    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life ||
-        answers_on_stop_lease(&whole->nodes[0]) || answers_on_stop_lease(&whole->nodes[1]))
+    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life)
         forks->event_us = now_us;
     forks->lives = whole->nodes[0].life + whole->nodes[1].life;
     bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
-        if (!is_fit(&whole->controllers[n + 1]) || awaits_stop_lease(&whole->controllers[1]) ||
-            awaits_stop_lease(&whole->controllers[2]) ||
-            only_keeps_database(&whole->controllers[FORKS_MACHINES - n]))
+        if (!is_fit(&whole->controllers[n + 1]))
             forks->unfit_us[n] = now_us;
         if (is_due && now_us > forks->unfit_us[n] + SERVES_US &&
+            !is_excused(whole, EXCEPTION_STOP_LEASE) &&
+            !is_excused(whole, EXCEPTION_KEPT_DATABASE) &&
+            !is_excused(whole, EXCEPTION_SET_ASIDE) &&
             !whole_excuse(whole, EXCEPTION_STALEMATE, is_stalemate(whole)))
             sim_broken(whole->world, "ACTS-IF-POSSIBLE",
                        "n%d could serve s2, which is down for %lld ms", n + 1,
@@ -301,10 +341,8 @@ static void on_look(struct whole_call *call)
 {
     struct whole *whole = call->whole;
     struct whole_forks *forks = whole->forks;
-    if (tie_breaker_of(whole) == FORKS_BEACONS)
+    if (forks->tie_breaker == FORKS_BEACONS)
         check_served(whole);
-    else
-        forks->event_us = whole->world->now_us;
     note_unaware(&whole->controllers[1]);
     note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
