@@ -1,4 +1,5 @@
 /* Rules 42 to 44: checks through the address, members in an unknown state, and expiring leases. */
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "tests/health/restraint.h"
 
@@ -125,6 +126,23 @@ TEST(other_checks_of_an_address_move_nothing, .rows = 3)
     fails(PAGE, CAUSE_HUNG);
     bench_wait(&b, 60000);
     ck_assert(!leaves("n1"));
+}
+
+TEST(an_address_for_which_nobody_answers_moves_once, .rows = 3)
+{
+    enum { NOBODY, STRANGER, OLD_RULES };
+    begin_with_page();
+    core_service(b.core, 0)->failback_auto = false;
+    core_check(b.core, PAGE)->asks_holder = true;
+    b.core->rules = _i == OLD_RULES ? RULES_CARRIER - 1 : b.core->rules;
+    fails(PAGE, _i == STRANGER ? CAUSE_BROKEN : CAUSE_SILENT);
+    bench_wait(&b, RETURN_MS);
+    ck_assert_int_eq(leaves("n1"), _i == NOBODY);
+    if (_i != NOBODY)
+        return;
+    hand_over("n1", "n2");
+    bench_wait(&b, 86400000);
+    ck_assert(!leaves("n2") && is_explained(RULE_ADDRESS_CHECK, "is not repeated"));
 }
 
 TEST(a_crash_that_a_restart_cures_moves_nothing)
