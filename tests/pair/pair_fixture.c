@@ -35,6 +35,7 @@ void __wrap_link_send(struct link *link, const Ephor__Message *m, int fd)
     (void)link, (void)fd;
     if (m->body_case == EPHOR__MESSAGE__BODY_LINK_PROBE && m->link_probe->beacon.len > 0) {
         memcpy(world.beacon, m->link_probe->beacon.data, BEACON_SIZE);
+        world.beacon_count++;
         world.probed_vips = m->link_probe->n_vips;
     }
     if (m->body_case == EPHOR__MESSAGE__BODY_LEAD)

@@ -21,7 +21,7 @@ struct pair_world {
     void *waiting_takeover;      /* The mock never commits it. */
     Ephor__Lead lead;            /* the last one that it sent to the actor */
     uint8_t beacon[BEACON_SIZE]; /* of the last probe */
-    size_t probed_vips;
+    size_t probed_vips, beacon_count;
     char refusal[LINE_SIZE];
 };
 

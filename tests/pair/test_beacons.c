@@ -168,6 +168,14 @@ TEST(a_sole_voter_acts_only_as_the_owner_of_the_link, .rows = COUNT_OF(claims))
     ck_assert_int_eq(world.lead.withdraws, row->withdraws);
 }
 
+TEST(a_sole_voter_is_quiet_until_the_other_controller_is_heard, .rows = 2)
+{
+    make_sole_voter(OWN);
+    quorum.checkers[0].link = (struct link *)&world; /* The mock does not use it. */
+    run_beats(_i == 0 ? "gggggggggggg" : "WWWWWWWWWWWW");
+    ck_assert_uint_eq(world.beacon_count, _i == 0 ? 4 : 12);
+}
+
 TEST(a_network_that_drops_beacons_is_reported, .rows = 2)
 {
     for (int test = 0; test < 6; test++) {

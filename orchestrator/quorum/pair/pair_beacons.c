@@ -260,15 +260,16 @@ static void watch_block(struct quorum *q)
         b->blocked_ms = now_mono_ms();
 }
 
-/* Switches limit the rate of ARP, so every other beat is left out, unless a controller that runs
- * could mistake lost beacons for silence, or this one needs the answer that it has just missed. */
+/* Switches limit the rate of ARP, so beats are left out, unless a controller that runs could
+ * mistake lost beacons for silence. One that needs answers leaves room to repeat a question. */
 static bool is_beacon_due(const struct quorum *q)
 {
     const struct beacon_view *view = &q->pair.beacons.view;
-    bool needs_answers = !is_sole_voter(q) || view->is_unproven;
-    return is_recent(q, view->received_ms) ||
-           now_mono_ms() - (needs_answers ? view->answered_ms : q->pair.probed_ms) >=
-               q->fresh_ms / 2;
+    if (is_recent(q, view->received_ms))
+        return true;
+    if (!is_sole_voter(q) || view->is_unproven)
+        return now_mono_ms() - view->answered_ms >= q->fresh_ms / 2;
+    return now_mono_ms() - q->pair.probed_ms >= 5 * q->fresh_ms / 6;
 }
 
 void pair_beacons_work(struct quorum *q)
