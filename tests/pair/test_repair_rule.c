@@ -176,6 +176,7 @@ static const struct standoff {
     int32_t own, other;
     enum phase phase;
     bool sees_failure, has_data, is_lost, is_filtered, is_deaf, lacks_carrier;
+    bool has_restart_failed;
 } standoffs[] = {
     {false, 1, 0, .phase = PHASE_STEADY},
     {false, 0, 1, .phase = PHASE_STEADY},
@@ -214,6 +215,7 @@ static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
                                                  .reach = &reach,
                                                  .failed = &failed,
                                                  .reaches_holders = !row->is_filtered,
+                                                 .has_restart_failed = row->has_restart_failed,
                                                  .goes_last = goes_last});
 }
 
@@ -226,4 +228,14 @@ TEST(of_two_machines_without_a_carrier_the_standby_gives_way_first)
 {
     ck_assert_int_lt(find_wait_ms(&(struct standoff){true, 1, 0, .lacks_carrier = true}, true),
                      find_wait_ms(&(struct standoff){true, 0, 1, .lacks_carrier = true}, false));
+}
+
+TEST(a_restart_that_has_failed_is_not_waited_for)
+{
+    struct standoff row = {true, 0, 1, .sees_failure = true};
+    int64_t usual_ms = find_wait_ms(&row, false);
+    row.has_restart_failed = true;
+    ck_assert_int_lt(find_wait_ms(&row, true), usual_ms);
+    row.sees_failure = false;
+    ck_assert_int_eq(find_wait_ms(&row, false), NEVER_MS);
 }

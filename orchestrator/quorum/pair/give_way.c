@@ -83,5 +83,7 @@ int64_t give_way_after_ms(const struct stalemate *s)
                       : !found.could_serve ? IDLE_MS
                       : found.is_stuck     ? STUCK_MS << s->goes_last
                                            : NEVER_MS;
-    return wait_ms != NEVER_MS && s->goes_last ? wait_ms + IDLE_MS : wait_ms;
+    if (wait_ms == NEVER_MS)
+        return NEVER_MS;
+    return (s->has_restart_failed ? IDLE_MS : wait_ms) + (s->goes_last ? IDLE_MS : 0);
 }

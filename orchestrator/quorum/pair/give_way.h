@@ -14,6 +14,7 @@ struct stalemate {
     bool is_leading;                   /* The verdicts are current. */
     bool reaches_holders;              /* Behind a filter, all checks of the other node fail. */
     bool goes_last;                    /* Equal controllers must not give way together. */
+    bool has_restart_failed;           /* Waiting for a repair in place is pointless. */
 };
 
 /* Returns for how long the stalemate has to last before this controller gives way, or NEVER_MS. */

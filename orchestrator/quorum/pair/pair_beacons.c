@@ -131,6 +131,7 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .failed = find_failed_checks(q),
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
+            .has_restart_failed = repairs_have_failed(&q->repairs),
             .goes_last = q->controller < partner->id});
     if (wait_ms == NEVER_MS || b->stalemate_ms == 0)
         b->stalemate_ms = wait_ms == NEVER_MS ? 0 : now_mono_ms();

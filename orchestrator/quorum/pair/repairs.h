@@ -39,6 +39,9 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
 /* Returns false if the outcome is not that of a repair. */
 bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
 
+/* Does a member still fail after a restart whose command has failed? */
+bool repairs_have_failed(const struct repairs *repairs);
+
 /* These return what is to be ordered now: an acquisition, and the member to restart or NONE. */
 bool repairs_restore(const struct quorum *q, int32_t vip);
 int32_t repairs_find_restart(const struct quorum *q);
