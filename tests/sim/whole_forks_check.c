@@ -175,21 +175,29 @@ static int count_alone(const struct whole *whole)
            whole_members_is_alone(&whole->controllers[2]);
 }
 
+/* No controller is left there that could end a lease early. */
+static bool is_unattended(const struct whole_controller *c)
+{
+    return c->server->state == SIM_CRASHED || c->host->is_hung;
+}
+
+/* Without its controller, a machine is only noticed by probes, which need the second cable. */
+static bool is_cut_off(const struct whole_controller *c)
+{
+    return c->host->is_unplugged ||
+           (c->host->lacks_link && is_unattended(c) && count_alone(c->whole) == 2);
+}
+
 /* Without beacons, the controllers only hear each other through their port. Then both must have
  * gone on alone, except that without a gateway a keeper restores the web address after a boot. */
 static bool are_apart(const struct whole *whole, int32_t vip)
 {
     enum forks_tie_breaker kind = tie_breaker_of(whole);
     if (whole->link.is_split || kind == FORKS_BEACONS)
-        return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
+        return whole->link.is_split || is_cut_off(&whole->controllers[1]) ||
+               is_cut_off(&whole->controllers[2]);
     int needed = vip == FORKS_WEB && kind != FORKS_STRICT ? 1 : 2;
     return whole->world->cut[1][2] && count_alone(whole) >= needed;
-}
-
-/* No controller is left there that could end a lease early. */
-static bool is_unattended(const struct whole_controller *c)
-{
-    return c->server->state == SIM_CRASHED || c->host->is_hung;
 }
 
 /* With beacons, a controller notices its hang before it acquires anything. */
