@@ -17,6 +17,17 @@ enum {
     REPORT_MAX = 65536,
 };
 
+/* Network managers often add the route to an interface's network themselves. Asking for each origin
+ * keeps out the tables of routing daemons. */
+static const struct {
+    bool is_v6;
+    uint8_t protocol;
+} origins[] = {{false, RTPROT_KERNEL},
+               {false, RTPROT_DHCP},
+               {false, RTPROT_BOOT},
+               {true, RTPROT_KERNEL},
+               {true, RTPROT_RA}};
+
 struct survey {
     struct network {
         uint32_t index;
@@ -30,10 +41,12 @@ static int on_route(const struct nlmsghdr *message, void *data)
 {
     struct survey *survey = data;
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
-    const struct nlattr *has[RTA_OIF + 1];
+    const struct nlattr *has[RTA_GATEWAY + 1];
     char address[ADDRESS_SIZE];
-    netlink_attributes(message, sizeof(*route), has, RTA_OIF);
-    if (route->rtm_protocol == RTPROT_KERNEL && route->rtm_table == RT_TABLE_MAIN &&
+    netlink_attributes(message, sizeof(*route), has, RTA_GATEWAY);
+    if (route->rtm_type == RTN_UNICAST && route->rtm_table == RT_TABLE_MAIN &&
+        has[RTA_GATEWAY] == NULL &&
+        (route->rtm_family == AF_INET6 || route->rtm_scope == RT_SCOPE_LINK) &&
         route->rtm_dst_len < (route->rtm_family == AF_INET ? 32 : 128) && has[RTA_DST] != NULL &&
         has[RTA_OIF] != NULL && survey->count < NETWORKS_MAX &&
         inet_ntop(route->rtm_family, mnl_attr_get_payload(has[RTA_DST]), address,
@@ -106,8 +119,8 @@ void links_report(struct system *system, int64_t now_ms, struct buf *output)
             describe(system, &survey, addresses_device_index(system, name));
             continue;
         }
-        routes_list(false, RTPROT_KERNEL, on_route, &survey);
-        routes_list(true, RTPROT_KERNEL, on_route, &survey);
+        for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++)
+            routes_list(origins[i].is_v6, origins[i].protocol, on_route, &survey);
     }
     for (size_t i = 0; i < survey.count; i++)
         describe(system, &survey, survey.networks[i].index);

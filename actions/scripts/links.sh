@@ -5,9 +5,10 @@ LINKS_EVERY_CS=100
 NETWORKS_MAX=256
 asked_links='' told_links='' links_at=0
 
+# Network managers often add the route to an interface's network themselves.
 list_networks() { # -> $networks, a list of DEVICE,NETWORK
-    networks=$({ "$ip" -4 route show proto kernel; "$ip" -6 route show proto kernel; } 2>/dev/null |
-        head -n $NETWORKS_MAX | while read -r network via device _; do
+    networks=$({ "$ip" -4 route show scope link; "$ip" -6 route show proto kernel
+        "$ip" -6 route show proto ra; } 2>/dev/null | head -n $NETWORKS_MAX | while read -r network via device _; do
             case $via$network in devfe80:*) ;; dev*/*) printf ' %s' "$device,$network" ;; esac
         done)
 }

@@ -20,10 +20,12 @@ def holds(lab: Any, node: int) -> bool:
 
 
 def follow_the_carrier(lab: Any) -> None:
-    """The nodes have different names for the second network, and the VIP names none."""
+    """The nodes have different names for the second network, and the VIP names none. n2 is set up as by dhcpcd."""
     for node in 1, 2:
         ip(lab, f"n{node}", f"link add lan{node} type veth peer name cable", "link set cable up",
            f"link set lan{node} up", f"address add 10.78.0.{node}/24 dev lan{node}")
+    ip(lab, "n2", "address replace 10.78.0.2/24 dev lan2 noprefixroute", "route flush 10.78.0.0/24",
+       "route add 10.78.0.0/24 dev lan2 proto dhcp scope link")
     lab.edit_all((VIP, SECOND_VIP), ('interface = "eth0";', ""))
     lab.cluster.leader().ctl("config", "apply", "--yes")
     wait_for("n1 finds its interface by the route", lambda: holds(lab, 1), 30)
