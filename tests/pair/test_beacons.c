@@ -173,7 +173,7 @@ TEST(a_sole_voter_is_quiet_until_the_other_controller_is_heard, .rows = 2)
     make_sole_voter(OWN);
     quorum.checkers[0].link = (struct link *)&world; /* The mock does not use it. */
     run_beats(_i == 0 ? "gggggggggggg" : "WWWWWWWWWWWW");
-    ck_assert_uint_eq(world.beacon_count, _i == 0 ? 4 : 12);
+    ck_assert_uint_eq(world.beacon_count, _i == 0 ? 4 : 8);
 }
 
 TEST(a_network_that_drops_beacons_is_reported, .rows = 2)

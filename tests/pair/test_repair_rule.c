@@ -176,7 +176,7 @@ static const struct standoff {
     int32_t own, other;
     enum phase phase;
     bool sees_failure, has_data, is_lost, is_filtered, is_deaf, lacks_carrier;
-    bool has_restart_failed;
+    bool has_restart_failed, is_offline, is_outranked;
 } standoffs[] = {
     {false, 1, 0, .phase = PHASE_STEADY},
     {false, 0, 1, .phase = PHASE_STEADY},
@@ -188,12 +188,14 @@ static const struct standoff {
     {false, NONE, 0, .sees_failure = true},
     {false, 1, 0, .phase = PHASE_PREPARING},
     {true, 1, 0, .phase = PHASE_RELEASING},
+    {false, 1, 0, .phase = PHASE_RELEASING, .is_outranked = true},
     {true, 0, 1, .phase = PHASE_RELEASING},
     {false, 0, NONE, .phase = PHASE_RELEASING},
     {false, 1, 0, .phase = PHASE_RELEASING, .has_data = true},
     {false, 1, 0, .phase = PHASE_VERIFYING},
     {true, 0, 1, .is_lost = true},
     {true, 0, 1, .is_deaf = true},
+    {true, 0, 1, .is_offline = true},
     {true, 0, 1, .lacks_carrier = true},
     {true, 0, 1, .lacks_carrier = true, .has_data = true},
     {true, 1, 0, .lacks_carrier = true},
@@ -215,6 +217,8 @@ static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
                                                  .reach = &reach,
                                                  .failed = &failed,
                                                  .reaches_holders = !row->is_filtered,
+                                                 .is_outranked = row->is_outranked,
+                                                 .is_offline = row->is_offline,
                                                  .has_restart_failed = row->has_restart_failed,
                                                  .goes_last = goes_last});
 }

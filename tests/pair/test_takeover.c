@@ -82,10 +82,11 @@ static const struct request {
     const char *refusal;
     uint32_t leader, marked_only;
     bool is_stale, is_no_pair, was_left_behind, is_joining, has_lost_entries, is_storage_broken;
-    bool has_just_started, had_gateway_gap, owns_link, has_old_rules;
+    bool has_just_started, had_gateway_gap, owns_link, has_old_rules, lacks_carrier;
 } requests[] = {
     {.refusal = ""},
     {"has a leader", .leader = 2},
+    {"have no carrier", .lacks_carrier = true},
     {"", .marked_only = 1},
     {"", .is_stale = true, .has_just_started = true},
     {"", .is_stale = true, .had_gateway_gap = true},
@@ -119,7 +120,10 @@ TEST(a_takeover_by_hand_needs_the_whole_log_and_no_leader, .rows = COUNT_OF(requ
     quorum.pair.beacons.view = (struct beacon_view){.since_ms = 1, .until_ms = START_MS};
     quorum.pair.fence.has_met = !row->has_just_started;
     quorum.machine.core->rules = row->has_old_rules ? RULES_ALONE - 1 : RULES_ALONE;
+    Ephor__Reach reach = {.n_unlinked = row->lacks_carrier};
+    quorum.pair.beacons.own_reach = &reach;
     takeover_on_request(&quorum, &request);
+    quorum.pair.beacons.own_reach = NULL;
     ck_assert_int_eq(world.has_gone_alone && world.is_stale, row->is_stale);
     ck_assert_int_eq(world.has_gone_alone, row->refusal[0] == '\0');
     ck_assert_msg(strstr(world.refusal, row->refusal), "%s", world.refusal);

@@ -19,7 +19,7 @@ static bool is_cut_off(const struct stalemate *s, const struct service *service)
         for (size_t k = 0; k < s->reach->n_unlinked; k++)
             if (strcmp(s->reach->unlinked[k], core_vip(s->core, i)->name) == 0)
                 return true;
-    return s->reach != NULL && !s->reach->reachable;
+    return s->is_offline || (s->reach != NULL && !s->reach->reachable);
 }
 
 static bool is_failing(const struct stalemate *s, int32_t member)
@@ -78,6 +78,7 @@ int64_t give_way_after_ms(const struct stalemate *s)
     for (int32_t i = 0; i < core_service_count(s->core); i++)
         if (!note_service(s, i, &found))
             return NEVER_MS;
+    found.is_stuck &= !s->is_outranked; /* That leader may have to give way in turn. */
     int64_t wait_ms = found.has_failed     ? FAILING_MS
                       : found.is_unfit     ? UNFIT_MS
                       : !found.could_serve ? IDLE_MS

@@ -11,6 +11,8 @@ struct stalemate {
     int32_t own, other;                /* the nodes of the two controllers, or NONE */
     const Ephor__Reach *reach;         /* of the own node; NULL: It was not reported yet. */
     const Ephor__FailedChecks *failed; /* by this controller's own results; NULL: none */
+    bool is_offline;                   /* No canary answers it. */
+    bool is_outranked;                 /* The other controller leads alone. */
     bool is_leading;                   /* The verdicts are current. */
     bool reaches_holders;              /* Behind a filter, all checks of the other node fail. */
     bool goes_last;                    /* Equal controllers must not give way together. */

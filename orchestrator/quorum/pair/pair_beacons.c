@@ -129,6 +129,8 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .other = controller_hosts_find_member(core, partner),
             .reach = b->own_reach,
             .failed = find_failed_checks(q),
+            .is_offline = q->connectivity.canaries > 0 && q->connectivity.canaries_up == 0,
+            .is_outranked = b->view.outranked_ms != 0,
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
             .has_restart_failed = repairs_have_failed(&q->repairs),
@@ -248,6 +250,7 @@ static void send_probe(struct quorum *q)
         b->searched_ms = now_mono_ms();
     }
     b->is_called = false;
+    b->last_but_one_ms = q->pair.probed_ms;
     pair_gateway_send(q, &probe);
 }
 
@@ -261,16 +264,18 @@ static void watch_block(struct quorum *q)
         b->blocked_ms = now_mono_ms();
 }
 
-/* Switches limit the rate of ARP, so beats are left out, unless a controller that runs could
- * mistake lost beacons for silence. One that needs answers leaves room to repeat a question. */
+/* Switches limit the rate of ARP. Of three beats, two carry a beacon if a controller that runs
+ * could mistake lost ones for silence, and otherwise one. A question that needs an answer comes
+ * sooner. */
 static bool is_beacon_due(const struct quorum *q)
 {
     const struct beacon_view *view = &q->pair.beacons.view;
+    int64_t three_beats_ms = 5 * q->fresh_ms / 6;
     if (is_recent(q, view->received_ms))
-        return true;
+        return now_mono_ms() - q->pair.beacons.last_but_one_ms >= three_beats_ms;
     if (!is_sole_voter(q) || view->is_unproven)
         return now_mono_ms() - view->answered_ms >= q->fresh_ms / 2;
-    return now_mono_ms() - q->pair.probed_ms >= 5 * q->fresh_ms / 6;
+    return now_mono_ms() - q->pair.probed_ms >= three_beats_ms;
 }
 
 void pair_beacons_work(struct quorum *q)

@@ -9,12 +9,13 @@ struct quorum;
 
 struct pair_beacons {
     struct beacon_view view;
-    int64_t rival_ms;     /* the last beacon of another owner; 0: there was none */
-    int64_t searched_ms;  /* when the addresses were last asked for */
-    int64_t unsettled_ms; /* when the gateway or a rival last gave a reason to ask for them */
-    int64_t stalemate_ms; /* since when it has had a reason to give way; 0: It has none. */
-    int64_t blocked_ms;   /* since when beacons are all that arrives; 0: they are not */
-    int64_t takeover_ms;  /* of one that is up to date; 0: there was none in this run */
+    int64_t rival_ms;        /* the last beacon of another owner; 0: there was none */
+    int64_t searched_ms;     /* when the addresses were last asked for */
+    int64_t unsettled_ms;    /* when the gateway or a rival last gave a reason to ask for them */
+    int64_t stalemate_ms;    /* since when it has had a reason to give way; 0: It has none. */
+    int64_t blocked_ms;      /* since when beacons are all that arrives; 0: they are not */
+    int64_t takeover_ms;     /* of one that is up to date; 0: there was none in this run */
+    int64_t last_but_one_ms; /* of its own beacons */
     int64_t heard_ms, outbid_ms, tested_ms;
     Ephor__Reach *own_reach; /* of its own node, which the log lacks without a leader */
     bool gives_way;

@@ -113,6 +113,14 @@ static bool has_leader(const struct quorum *q, const struct engine_status *statu
            !(is_learner && now_mono_ms() - status->contact_ms >= 2 * q->fresh_ms);
 }
 
+static bool lacks_all_carriers(const struct quorum *q)
+{
+    const Ephor__Reach *reach = q->pair.beacons.own_reach;
+    const struct core *core = quorum_newest(q)->core;
+    return reach != NULL && core != NULL && reach->n_unlinked > 0 &&
+           reach->n_unlinked >= (size_t)core_vip_count(core);
+}
+
 const char *takeover_find_obstacle(const struct quorum *q)
 {
     struct engine_status status;
@@ -131,6 +139,9 @@ const char *takeover_find_obstacle(const struct quorum *q)
         (!has_rules(q) && !roster_is_pair_for(engine_members(q->engine), q->controller)))
         return "this controller has not caught up with the other one yet, and lacks decisions; "
                "start that one, or see 'ephorctl cluster recover'";
+    if (lacks_all_carriers(q))
+        return "the interfaces of this machine's addresses have no carrier, so a takeover would "
+               "serve no client; check its cables and switch ports first";
     return NULL;
 }
 
