@@ -74,6 +74,7 @@ typedef void observation_cb(void *data, const struct observation *observation);
 struct remote_checks;
 struct http_client;
 struct neighbours;
+struct bystanders;
 struct macs;
 struct tls_trust;
 struct kinds;
@@ -88,6 +89,7 @@ struct check_context { /* borrowed; outlives the runs and the loop */
     struct http_client *http;
     struct neighbours *neighbours; /* these two for checks of kind HOLDER */
     struct macs *macs;
+    struct bystanders *bystanders;
     struct remote_checks
         *remote_checks;          /* for checks on nodes; NULL: this process has no way there */
     struct tls_trust *trust;     /* NULL: no TLS but in checks of kind HTTP */

@@ -7,6 +7,7 @@
 #include "checks/check_ops.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/net/bystanders.h"
 #include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
 
@@ -155,6 +156,20 @@ static void say_one(struct holder_run *holder, const char *macs)
                          "an unknown machine answers for %s (%s)", address, macs);
 }
 
+/* Rule 42 blames the holder only for the first of these. */
+static void say_nobody(struct holder_run *holder)
+{
+    if (bystanders_were_heard(holder->run->context->bystanders, &holder->segment,
+                              holder->question.address.is_v6))
+        check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "nobody",
+                         "no machine answers for %s", holder->check->host);
+    else
+        check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "unreachable",
+                         "no machine answers for %s, and no other one is heard on %s: check the "
+                         "switch ports of the holder and of this controller",
+                         holder->check->host, holder->segment.interface);
+}
+
 /* In the order of the policy, once no more answers come in. */
 static void sort_by_node(struct holder_run *holder)
 {
@@ -176,8 +191,7 @@ static void say_holders(struct holder_run *holder)
     write_macs(holder, macs);
     write_holders(holder, names);
     if (holders == 0)
-        check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "nobody",
-                         "no machine answers for %s", holder->check->host);
+        say_nobody(holder);
     else if (holders == 1)
         say_one(holder, macs);
     else
@@ -233,9 +247,12 @@ static void say_failed(struct holder_run *holder, int err)
         check_set_result(holder->run, EPHOR__STATE__STATE_UNKNOWN, "elsewhere",
                          "this controller may not check which machine has %s: it needs CAP_NET_RAW",
                          address);
+    else if (err == ERR_CLOSED) /* The node reports that, and the controller is not to blame. */
+        check_set_result(holder->run, EPHOR__STATE__STATE_UNKNOWN, "elsewhere",
+                         "cannot ask on %s: it has no link", interface);
     else
         check_set_result(holder->run, EPHOR__STATE__STATE_UNKNOWN, "local", "cannot ask on %s: %s",
-                         interface, err == ERR_CLOSED ? "it has no link" : err_text(err));
+                         interface, err_text(err));
 }
 
 /* Asks the nodes for their own addresses, to know them by their MACs. */
@@ -261,6 +278,8 @@ static void on_timer(void *data)
         holder->question.names_us = waits = true;
         check_trace(holder->run, "no answer yet; asking again");
         neighbours_ask(holder->run->context->neighbours, &holder->question, &holder->segment);
+        bystanders_ask(holder->run->context->bystanders, &holder->segment,
+                       &holder->question.address);
         if (!holder->has_met) /* who answers late is known at once */
             meet_nodes(holder);
     } else if (!recognise(holder) && !holder->has_met) {

@@ -19,6 +19,7 @@
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/link.h"
+#include "orchestrator/sys/net/bystanders.h"
 #include "orchestrator/sys/net/known_names.h"
 #include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
@@ -341,12 +342,14 @@ static int init_jobs(struct checker *checker, struct loop *loop, const char *mod
     http_client_keep(checker->http, process_raise_files(FILES_MAX) / 4);
     context->neighbours = neighbours_new(loop);
     context->macs = macs_new(loop, context->neighbours);
+    context->bystanders = bystanders_new(loop, context->neighbours);
     context->remote_checks = remote_checks_new();
     context->trust = tls_trust_new();
     context->kinds = kinds_new(modules_dir);
     context->residents = residents_new(loop);
-    return context->neighbours == NULL || context->macs == NULL || context->remote_checks == NULL ||
-                   context->trust == NULL || context->kinds == NULL || context->residents == NULL
+    return context->neighbours == NULL || context->macs == NULL || context->bystanders == NULL ||
+                   context->remote_checks == NULL || context->trust == NULL ||
+                   context->kinds == NULL || context->residents == NULL
                ? ERR_NOMEM
                : err;
 }
@@ -355,6 +358,7 @@ static void on_end(void *data)
 {
     struct checker *checker = data;
     timer_free(checker->end);
+    bystanders_free(checker->jobs.context.bystanders);
     macs_free(checker->jobs.context.macs);
     neighbours_free(checker->jobs.context.neighbours);
     tls_trust_free(checker->jobs.context.trust);

@@ -128,6 +128,7 @@ enum {
 /* So long after its holder said that it cannot have it, and after twice as long for each move of
  * late, the service goes where another node can. */
 #define DENIED_MS 30000
+#define DENIED_ADDRESS_MS 2000 /* if only addresses have to move */
 /* For so long after that its lease is twice as long, and again if that was too short as well. */
 #ifndef STRETCH_MS
 #define STRETCH_MS 600000

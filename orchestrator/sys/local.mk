@@ -33,6 +33,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/net/client_phase.h \
 	orchestrator/sys/net/known_names.c orchestrator/sys/net/known_names.h \
 	orchestrator/sys/net/line_server.c orchestrator/sys/net/line_server.h \
+	orchestrator/sys/net/bystanders.c orchestrator/sys/net/bystanders.h \
 	orchestrator/sys/net/macs.c orchestrator/sys/net/macs.h \
 	orchestrator/sys/net/neighbour_packet.c orchestrator/sys/net/neighbour_packet.h \
 	orchestrator/sys/net/neighbours.c orchestrator/sys/net/neighbours.h \

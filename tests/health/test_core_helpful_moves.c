@@ -128,14 +128,16 @@ TEST(other_checks_of_an_address_move_nothing, .rows = 3)
     ck_assert(!leaves("n1"));
 }
 
-TEST(an_address_for_which_nobody_answers_moves_once, .rows = 3)
+TEST(an_address_for_which_nobody_answers_moves_once, .rows = 4)
 {
-    enum { NOBODY, STRANGER, OLD_RULES };
+    enum { NOBODY, STRANGER, CUT_OFF, OLD_RULES };
+    static const enum cause causes[] = {CAUSE_SILENT, CAUSE_WRONG, CAUSE_UNREACHABLE, CAUSE_SILENT};
     begin_with_page();
     core_service(b.core, 0)->failback_auto = false;
     core_check(b.core, PAGE)->asks_holder = true;
+    core_change_member(b.core, core_member(b.core, ON_N2))->left_until_ms = b.at_ms + 600000;
     b.core->rules = _i == OLD_RULES ? RULES_CARRIER - 1 : b.core->rules;
-    fails(PAGE, _i == STRANGER ? CAUSE_BROKEN : CAUSE_SILENT);
+    fails(PAGE, causes[_i]);
     bench_wait(&b, RETURN_MS);
     ck_assert_int_eq(leaves("n1"), _i == NOBODY);
     if (_i != NOBODY)
@@ -143,6 +145,33 @@ TEST(an_address_for_which_nobody_answers_moves_once, .rows = 3)
     hand_over("n1", "n2");
     bench_wait(&b, 86400000);
     ck_assert(!leaves("n2") && is_explained(RULE_ADDRESS_CHECK, "is not repeated"));
+}
+
+static void set_carrier(int32_t node, bool is_up)
+{
+    const char *vip = core_vip(b.core, 0)->name;
+    carrier_apply(b.core, node, &vip, !is_up, &b.effects);
+}
+
+TEST(only_a_written_limit_keeps_a_service_on_a_dead_cable, .rows = 2)
+{
+    static const char *const names[] = {"n1", "n2"};
+    begin();
+    struct service_settings *settings = service_settings(core_service(b.core, 0));
+    settings->moves_max = DEFAULT_MOVES;
+    settings->moves_window_ms = DEFAULT_MOVES_WINDOW_MS;
+    settings->hold_down_ms = _i == 0 ? 30000 : 0;
+    settings->written_budgets = _i == 0 ? 0 : WRITTEN_MOVES;
+    for (int i = 0; i <= DEFAULT_MOVES; i++) {
+        set_carrier(i % 2, false);
+        bench_wait(&b, 1200);
+        ck_assert_int_eq(leaves(names[i % 2]), _i == 0 || i < DEFAULT_MOVES);
+        if (!leaves(names[i % 2]))
+            return;
+        hand_over(names[i % 2], names[1 - i % 2]);
+        set_carrier(i % 2, true);
+        bench_wait(&b, 5000);
+    }
 }
 
 TEST(a_crash_that_a_restart_cures_moves_nothing)

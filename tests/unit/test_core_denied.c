@@ -59,8 +59,8 @@ TEST(test_rule_32_a_service_leaves_a_node_that_cannot_have_its_address)
     lose(RESULT_DECLINED);
     ck_assert(bench_told(&b, EVENT_OUTCOME, "10.0.0.1 was not acquired by n1"));
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
-    ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + DENIED_MS);
-    ck_assert(stays(DENIED_MS - 1000));
+    ck_assert_int_eq(core_next_deadline(b.core), b.at_ms + DENIED_ADDRESS_MS);
+    ck_assert(stays(DENIED_ADDRESS_MS - 1000));
     ck_assert(!stays(1000));
     ck_assert(bench_told(&b, EVENT_DECISION, "n1 cannot have 10.0.0.1 (rule 32"));
     bench_done(&b, ORDER_RELEASE, "n1");
@@ -98,7 +98,7 @@ TEST(test_it_stays_while_somebody_else_has_its_address)
 TEST(test_a_new_leader_asks_first)
 {
     lose(RESULT_DECLINED);
-    bench_wait(&b, DENIED_MS - 1000);
+    bench_wait(&b, DENIED_ADDRESS_MS - 1000);
     bench_leader(&b, 1);
     ck_assert(stays(60000));
     ck_assert_int_eq(web()->verdict, STATE_CRITICAL);
@@ -134,12 +134,12 @@ TEST(test_nothing_moves_while_it_is_paused)
 TEST(test_moves_that_do_not_help_become_rare)
 {
     lose(RESULT_DECLINED);
-    bench_wait(&b, DENIED_MS);
+    bench_wait(&b, DENIED_ADDRESS_MS);
     bench_done(&b, ORDER_RELEASE, "n1");
     bench_done(&b, ORDER_HOLD, "n2");
     bench_end(&b, ORDER_HOLD, "n2", RESULT_LOST);
     bench_end(&b, ORDER_HOLD, "n2", RESULT_DECLINED);
-    ck_assert(stays(2 * DENIED_MS - 1000));
+    ck_assert(stays(2 * DENIED_ADDRESS_MS - 1000));
     ck_assert(!stays(1000));
 }
 
@@ -147,12 +147,12 @@ TEST(test_moves_that_do_not_help_become_rare)
 TEST(test_what_it_says_last_counts)
 {
     lose(RESULT_DECLINED);
-    bench_wait(&b, DENIED_MS - 1000);
+    bench_wait(&b, DENIED_ADDRESS_MS - 1000);
     bench_end(&b, ORDER_HOLD, "n1", RESULT_REFUSED);
     ck_assert(bench_told(&b, EVENT_OUTCOME, "10.0.0.1 was not acquired by n1"));
     ck_assert(stays(600000));
     bench_end(&b, ORDER_HOLD, "n1", RESULT_DECLINED);
-    ck_assert(stays(DENIED_MS - 1000));
+    ck_assert(stays(DENIED_ADDRESS_MS - 1000));
     ck_assert(!stays(1000));
 }
 

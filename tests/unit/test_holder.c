@@ -1,5 +1,6 @@
 /* Holder checks: machines in namespaces that have the address, or do not. */
 #include "checks/cause.h"
+#include "orchestrator/sys/net/bystanders.h"
 #include "orchestrator/sys/net/macs.h"
 #include "tests/harness/harness.h"
 #include "tests/harness/wait.h"
@@ -15,10 +16,12 @@ static void set_up(void)
     observe_init(&t);
     t.context.neighbours = neighbours_new(t.context.loop);
     t.context.macs = macs_new(t.context.loop, t.context.neighbours);
+    t.context.bystanders = bystanders_new(t.context.loop, t.context.neighbours);
 }
 
 static void tear_down(void)
 {
+    bystanders_free(t.context.bystanders);
     macs_free(t.context.macs);
     neighbours_free(t.context.neighbours);
     observe_close(&t);
@@ -93,6 +96,34 @@ TEST(nobody_answers)
     ck_assert_int_ge(t.seen.o.duration_us, 990000);
 }
 
+/* The nodes are gone. Machine 13 is a stranger, which is known, asks around, or is in another VLAN.
+ */
+static const struct {
+    const char *here, *there, *reason;
+} bystanders[] = {
+    {"true", "true", "unreachable"},
+    {"ip neigh add 10.9.0.13 lladdr 02:00:00:00:00:0d dev br0 nud stale", "true", "nobody"},
+    {"ip neigh add 10.9.0.14 lladdr 02:00:00:00:00:0e dev br0 nud stale", "true", "unreachable"},
+    {"true", "ip neigh add 10.9.0.100 dev eth0 managed", "nobody"},
+    {"true",
+     "ip addr flush dev eth0; ip addr add 10.8.0.13/24 dev eth0\n"
+     "ip neigh add 10.8.0.100 dev eth0 managed",
+     "unreachable"},
+};
+
+TEST(the_holder_is_blamed_only_while_another_machine_is_heard, .rows = COUNT_OF(bystanders))
+{
+    if (!segment_init())
+        return;
+    pid_t stranger = machine_new(13);
+    run_in(stranger,
+           "ip link set eth0 address 02:00:00:00:00:0d\n"
+           "ip ntable change name arp_cache dev eth0 retrans 100 mcast_probes 1000; %s",
+           bystanders[_i].there);
+    run_in(0, "%s", bystanders[_i].here);
+    ASSERT_ANSWER("10.9.0.100", CRITICAL, bystanders[_i].reason, "no machine answers");
+}
+
 TEST(a_stranger_answers)
 {
     if (!segment_init())
@@ -151,7 +182,7 @@ TEST(elsewhere_nothing_can_be_told)
     ck_assert_str_eq(t.seen.o.perfdata, "");
     run_in(0, "ip link add near type veth peer name far; ip link set near up\n"
               "ip addr add 192.0.2.1/24 dev near");
-    ASSERT_ANSWER("192.0.2.100", UNKNOWN, "local", "cannot ask on near: it has no link");
+    ASSERT_ANSWER("192.0.2.100", UNKNOWN, "elsewhere", "cannot ask on near: it has no link");
 }
 
 TEST(without_the_right_to_ask_nothing_can_be_told)

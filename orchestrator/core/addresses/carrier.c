@@ -65,6 +65,15 @@ static int32_t find_holder(const struct core *core, const struct vip *vip)
                : dependency_member_on(core, vip->service, vip->holder);
 }
 
+bool carrier_cuts_off_group(const struct core *core, int32_t head)
+{
+    for (int32_t s = head; s != NONE; s = dependency_next_of_group(core, head, s))
+        for (int32_t i = core_service(core, s)->vips; i != NONE; i = core_vip(core, i)->next)
+            if (carrier_is_missing(core, find_holder(core, core_vip(core, i))))
+                return true;
+    return false;
+}
+
 const char *route_vip_fault(const struct core *core, const struct vip *vip)
 {
     int32_t member = find_holder(core, vip);

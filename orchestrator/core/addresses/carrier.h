@@ -14,6 +14,9 @@ void carrier_apply(struct core *core, int32_t node, const char *const *vips, uin
 
 bool carrier_is_missing(const struct core *core, int32_t member); /* It may be NONE. */
 
+/* Is an address of this group held without a carrier? Like a dead holder, that is no flapping. */
+bool carrier_cuts_off_group(const struct core *core, int32_t head);
+
 /* These return why clients cannot reach this member or the holder of this address, or NULL. */
 const char *route_fault(const struct core *core, int32_t member);
 const char *route_vip_fault(const struct core *core, const struct vip *vip);

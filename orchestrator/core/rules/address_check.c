@@ -23,15 +23,22 @@ enum {
     SHARE_LINGERS_MS = 300000, /* A share may outlast its cause for so long. */
 };
 
-/* If another machine answers for the address, that one is to blame. */
+/* Only a controller that receives packets of other machines reports silence; any other may itself
+ * be cut off. One that runs on the holder always finds the address, so a tie is enough. If another
+ * machine answers for the address, that one is to blame. */
 static bool finds_nobody(const struct core *core, const struct check *check)
 {
+    uint32_t silent = 0, found = 0;
     for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
         const struct opinion *o = core_opinion(core, check, seat);
-        if (o->is_known && o->state == STATE_CRITICAL && o->cause != CAUSE_SILENT)
+        bool has_failed = o->is_known && o->state == STATE_CRITICAL;
+        if (has_failed && !survey_is_lost(o->cause))
             return false;
+        silent += has_failed && o->cause == CAUSE_SILENT && core_sees(core, seat);
+        found += o->is_known && o->state == STATE_OK && core_sees(core, seat);
     }
-    return core->rules >= RULES_CARRIER && check->verdict == STATE_CRITICAL;
+    return core->rules >= RULES_CARRIER && check->verdict == STATE_CRITICAL && silent > 0 &&
+           silent >= found;
 }
 
 /* Returns a check that can move the address and whose result is at least so bad, or NULL. */
@@ -91,13 +98,18 @@ static bool may_retry(const struct core *core, const struct vip *vip, const stru
     return !is_partial(check) && !check->asks_holder; /* A switch may filter only the questions. */
 }
 
+/* Any member is better than one that nobody reaches, whatever it did before. */
+static uint32_t penalty_of(const struct core *core, int32_t member, const struct check *check)
+{
+    return member == NONE || check->asks_holder ? 0 : better_member_penalty(core, member);
+}
+
 static int32_t find_other(const struct core *core, const struct vip *vip, const struct check *check)
 {
     int32_t head = dependency_head(core, vip->service);
     int32_t best = fit_best(core, head, dependency_member_on(core, head, vip->holder));
     uint32_t penalty_max = may_retry(core, vip, check) ? 1 : 0; /* 1: It was left before. */
-    return best != NONE && fit_is_ready(core, best) &&
-                   better_member_penalty(core, best) <= penalty_max
+    return best != NONE && fit_is_ready(core, best) && penalty_of(core, best, check) <= penalty_max
                ? best
                : NONE;
 }
@@ -118,7 +130,8 @@ static bool may_hurry(const struct core *core, const struct vip *vip, const stru
     const struct service *s = core_service(core, vip->service);
     struct check_views views = survey_views(core, (int32_t)(check - core_check(core, 0)));
     return core->rules >= RULES_EVIDENCE && !is_partial(check) && !s->is_tied &&
-           !activity_moves_by_command(s) && (views.bad & ~views.by_cause[CAUSE_HUNG]) == 0;
+           !activity_moves_by_command(s) &&
+           (check->asks_holder || (views.bad & ~views.by_cause[CAUSE_HUNG]) == 0);
 }
 
 /* The checks of the member and of its address notice a crash, or its end, at different times. A
@@ -157,9 +170,8 @@ static const char *find_delay(const struct core *core, const struct vip *vip,
     }
     if (vip->has_moved_for_check && !may_retry(core, vip, check))
         return _("a move did not help and is not repeated; look for a cause outside the nodes");
-    int32_t other = find_other(core, vip, check);
     bool is_retry =
-        vip->has_moved_for_check || (other != NONE && better_member_penalty(core, other) > 0);
+        vip->has_moved_for_check || penalty_of(core, find_other(core, vip, check), check) > 0;
     if (!is_retry || core->at_ms >= retry_ms(core, vip, check))
         return NULL;
     rule_wake(d, retry_ms(core, vip, check));

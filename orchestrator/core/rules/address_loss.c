@@ -1,7 +1,9 @@
 #include "orchestrator/core/rules/address_loss.h"
 
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/partners.h"
 #include "orchestrator/core/addresses/vips.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/sites.h"
@@ -40,6 +42,14 @@ bool address_loss_is_certain(const struct core *core, int32_t service, struct ru
     return true;
 }
 
+/* Addresses alone can move without harm, and clients have nothing to lose. */
+static int64_t denied_wait_ms(const struct core *core, const struct service *s)
+{
+    return core->rules >= RULES_CARRIER && !s->is_tied && !activity_moves_by_command(s)
+               ? DENIED_ADDRESS_MS
+               : DENIED_MS;
+}
+
 int32_t address_loss_denied_vip(const struct core *core, const struct service *s,
                                 struct rule_trace *trace, struct decision *d)
 {
@@ -49,7 +59,7 @@ int32_t address_loss_denied_vip(const struct core *core, const struct service *s
     char wait[32];
     for (int32_t i = s->vips; i != NONE && !s->is_observed; i = core_vip(core, i)->next) {
         const struct vip *vip = core_vip(core, i);
-        int64_t due_ms = vip->denied_ms + ((int64_t)DENIED_MS << used);
+        int64_t due_ms = vip->denied_ms + (denied_wait_ms(core, s) << used);
         if (vip->denied_ms == 0 || !vip->is_unable || vip->denied_term != core->term)
             continue;
         if (core->at_ms >= due_ms)

@@ -1,5 +1,6 @@
 #include "orchestrator/core/rules/move_limits.h"
 
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
 #include "orchestrator/core/rules/dependencies.h"
@@ -23,8 +24,12 @@ static void settle_no_moves(const struct core *core, const struct service *s, in
 int64_t move_limits_relax(const struct core *core, const struct service *s, int64_t next_ms)
 {
     const struct service_settings *settings = service_settings(s);
-    if (core->rules < RULES_EVIDENCE || next_ms <= core->at_ms || settings_limit_moves(settings) ||
-        !dependency_is_group_down(core, (int32_t)(s - core_service(core, 0))))
+    int32_t service = (int32_t)(s - core_service(core, 0));
+    if (core->rules < RULES_EVIDENCE || next_ms <= core->at_ms || settings_limit_moves(settings))
+        return next_ms;
+    if (carrier_cuts_off_group(core, service))
+        return core->at_ms;
+    if (!dependency_is_group_down(core, service))
         return next_ms;
     int64_t due_ms =
         core_service_more(core, s)->moves.at_ms[0] +

@@ -12,6 +12,7 @@
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/http/http_client.h"
+#include "orchestrator/sys/net/bystanders.h"
 #include "orchestrator/sys/net/macs.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/pki.h"
@@ -193,8 +194,9 @@ static bool open_context(struct check_context *context)
     context->trust = tls_trust_new();
     context->neighbours = neighbours_new(context->loop);
     context->macs = macs_new(context->loop, context->neighbours);
+    context->bystanders = bystanders_new(context->loop, context->neighbours);
     return context->http != NULL && context->trust != NULL && context->neighbours != NULL &&
-           context->macs != NULL;
+           context->macs != NULL && context->bystanders != NULL;
 }
 
 static void close_context(struct check_context *context)
@@ -202,6 +204,7 @@ static void close_context(struct check_context *context)
     kinds_free(context->kinds);
     if (context->loop == NULL)
         return;
+    bystanders_free(context->bystanders);
     macs_free(context->macs);
     neighbours_free(context->neighbours);
     tls_trust_free(context->trust);
