@@ -223,7 +223,7 @@ TEST(a_loss_of_the_quorum_does_not_make_it_a_problem)
 /* The leader was lost before it could plan the first step. */
 TEST(a_pair_without_a_leader_repairs_nothing_of_it, .rows = 2)
 {
-    const struct budget own = {.count = 0};
+    const struct own_restarts own = {.tries = 0};
     if (_i == 1)
         play_request(&play, EPHOR__VERB__STOP_SERVICE, "web", "");
     const struct keeper keeper = {played_core(), played_core(), 1, true, play.at_ms};
