@@ -35,6 +35,11 @@ bool core_is_being_stopped(const struct core *core, int32_t member)
             order_find_going_on(core, m->service, m->node).service != NONE);
 }
 
+bool core_has_active_user(const struct core *core, int32_t member)
+{
+    return order_find_user_of(core, member) != NONE;
+}
+
 bool core_has_rival(const struct core *core, int32_t member)
 {
     return instances_find_rival(core, member, NULL, &(struct decision){0}) != RIVAL_NONE;

@@ -18,6 +18,9 @@ const char *core_skippable_stop(const struct core *core, int32_t service);
 /* Has Ephor stopped this instance on purpose, or is it about to, for the order of services? */
 bool core_is_being_stopped(const struct core *core, int32_t member);
 
+/* Would a dependant have to stop before this member is restarted? */
+bool core_has_active_user(const struct core *core, int32_t member);
+
 /* May a further member be active, apart from this one and the active one? */
 bool core_has_rival(const struct core *core, int32_t member);
 

@@ -133,7 +133,7 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .is_outranked = b->view.outranked_ms != 0,
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
-            .has_restart_failed = repairs_have_failed(&q->repairs),
+            .has_restart_failed = repair_log_has_failure(&q->repairs.log),
             .goes_last = q->controller < partner->id});
     if (wait_ms == NEVER_MS || b->stalemate_ms == 0)
         b->stalemate_ms = wait_ms == NEVER_MS ? 0 : now_mono_ms();

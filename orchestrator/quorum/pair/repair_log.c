@@ -61,6 +61,14 @@ struct repair *repair_log_add(struct repair_log *log, const char *vip, const cha
     return r;
 }
 
+bool repair_log_has_failure(const struct repair_log *log)
+{
+    for (size_t i = 0; i < log->count; i++)
+        if (log->list[i].has_failed && now_mono_ms() - log->list[i].failing_ms < FAILED_CHECK_MS)
+            return true;
+    return false;
+}
+
 /* ---------------------------------------------------------------- the file */
 
 struct repair_message {

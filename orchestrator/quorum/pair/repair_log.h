@@ -10,6 +10,8 @@
 
 struct quorum;
 
+enum { FAILED_CHECK_MS = 1500 }; /* A check that is not reported for so long has passed. */
+
 struct repair {
     char vip[NAME_SIZE], service[NAME_SIZE]; /* One of them is "". */
     char node[NAME_SIZE];
@@ -41,6 +43,9 @@ struct repair *repair_log_find(const struct repair_log *log, const char *vip, co
                                const char *node);
 struct repair *repair_log_add(struct repair_log *log, const char *vip, const char *service,
                               const char *node);
+
+/* Does a member still fail after a restart whose command has failed? */
+bool repair_log_has_failure(const struct repair_log *log);
 
 void repair_log_save(struct repair_log *log); /* if `version` has changed */
 void repair_log_propose(struct quorum *q);

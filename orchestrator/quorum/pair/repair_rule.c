@@ -3,7 +3,6 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/core/ledger/data.h"
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/plan/order.h"
 #include "orchestrator/core/questions.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
@@ -111,7 +110,7 @@ bool repair_may_restart(const struct keeper *k, int32_t i, int64_t age_ms,
      * order. */
     if (service_data(core, m->service).has_primary || role_lease_of(core, s) != NULL ||
         (s->is_tied && service_data(core, m->service).is_single) ||
-        order_find_user_of(core, check->target) != NONE)
+        core_has_active_user(core, check->target))
         return false;
     if (core_has_rival(core, check->target) || core_is_being_stopped(core, check->target))
         return false;

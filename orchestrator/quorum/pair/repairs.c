@@ -208,15 +208,6 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
     }
 }
 
-bool repairs_have_failed(const struct repairs *r)
-{
-    for (size_t i = 0; i < r->log.count; i++)
-        if (r->log.list[i].has_failed &&
-            now_mono_ms() - r->log.list[i].failing_ms < FAILED_CHECK_MS)
-            return true;
-    return false;
-}
-
 static struct repair *find_restart(const struct repairs *r)
 {
     return r->restart.order == 0

@@ -7,8 +7,6 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/quorum/pair/repair_log.h"
 
-enum { FAILED_CHECK_MS = 1500 }; /* A check that is not reported for so long has passed. */
-
 struct repair_restart { /* There is one at a time. */
     uint64_t order;     /* 0: There is none. */
     char service[NAME_SIZE], node[NAME_SIZE];
@@ -38,9 +36,6 @@ void repairs_on_failed_checks(struct quorum *q, const Ephor__FailedChecks *faile
 
 /* Returns false if the outcome is not that of a repair. */
 bool repairs_on_outcome(struct quorum *q, const Ephor__Outcome *outcome);
-
-/* Does a member still fail after a restart whose command has failed? */
-bool repairs_have_failed(const struct repairs *repairs);
 
 /* These return what is to be ordered now: an acquisition, and the member to restart or NONE. */
 bool repairs_restore(const struct quorum *q, int32_t vip);
