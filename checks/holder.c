@@ -16,6 +16,7 @@
 
 enum {
     WINDOW_MS = 300, /* for answers behind the first, and until it is asked again */
+    PROOF_MS = 2000, /* So long a proof of life serves for all addresses of a machine. */
     ANSWERS_MAX = 8, /* more are not told apart */
     NAMES_SIZE = 512,
 };
@@ -215,6 +216,11 @@ static void on_answer(void *data, const uint8_t mac[MAC_SIZE])
     struct holder_run *holder = data;
     char text[MAC_TEXT_SIZE];
     size_t at = 0;
+    if (holder->question.to_mac != NULL) { /* A bond may answer with another of its MACs. */
+        macs_note_proof(holder->run->context->macs, holder->question.to_mac);
+        timer_start(holder->timer, 0, 0);
+        return;
+    }
     while (at < holder->count && memcmp(holder->answers[at].mac, mac, MAC_SIZE) < 0)
         at++;
     if (holder->count == ANSWERS_MAX ||
@@ -264,6 +270,30 @@ static void meet_nodes(struct holder_run *holder)
     holder->has_met = true;
 }
 
+/* Asks a lone holder by unicast, and returns whether to wait for that. Its silence counts only if
+ * it has answered one before, because a network might drop them all. */
+static bool awaits_proof(struct holder_run *holder, bool is_over)
+{
+    struct check_context *context = holder->run->context;
+    struct question *question = &holder->question;
+    if (holder->count != 1 || holder->segment.has_address || question->address.is_v6)
+        return false;
+    int64_t proof_ms = macs_proof_ms(context->macs, holder->answers[0].mac);
+    if (proof_ms != 0 && now_mono_ms() - proof_ms < PROOF_MS)
+        return false;
+    if (question->to_mac != NULL && proof_ms == 0)
+        return false;
+    if (question->to_mac != NULL)
+        bystanders_ask(context->bystanders, &holder->segment, &question->address);
+    if (is_over) {
+        holder->count = question->to_mac == NULL;
+        return false;
+    }
+    question->to_mac = holder->answers[0].mac;
+    neighbours_ask(context->neighbours, question, &holder->segment);
+    return true;
+}
+
 static void on_timer(void *data)
 {
     struct holder_run *holder = data;
@@ -271,6 +301,7 @@ static void on_timer(void *data)
     struct segment segment;
     if (holder->count == 0 && segment_find(&holder->question.address, &segment) == ERR_OK &&
         segment.has_address) { /* This machine has acquired it meanwhile. */
+        holder->segment.has_address = true;
         on_answer(holder, segment.mac);
         return;
     }
@@ -285,6 +316,8 @@ static void on_timer(void *data)
     } else if (!recognise(holder) && !holder->has_met) {
         meet_nodes(holder);
         waits = !is_over; /* else it is known the next time */
+    } else {
+        waits = awaits_proof(holder, is_over);
     }
     if (waits) {
         wait_on(holder);

@@ -538,7 +538,7 @@ paths:
       tags: [admin]
       summary: Let this controller of a pair go on without the other one; with accept_loss, also with the services that rule 46 holds
       security: *needed
-      requestBody: {content: {application/json: {schema: {type: object, properties: {accept_loss: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {accept_loss: {type: boolean}, force: {type: boolean}, reason: {type: string}}, additionalProperties: false}}}}
       responses: *cluster_done
   /api/v1/cluster/clear-dropped:
     post:

@@ -31,7 +31,7 @@ static const struct {
 struct survey {
     struct network {
         uint32_t index;
-        char text[ADDRESS_SIZE + 4];
+        char text[ADDRESS_SIZE + 16];
     } networks[NETWORKS_MAX];
     size_t count, routes;
     struct buf report;
@@ -41,9 +41,9 @@ static int on_route(const struct nlmsghdr *message, void *data)
 {
     struct survey *survey = data;
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
-    const struct nlattr *has[RTA_GATEWAY + 1];
+    const struct nlattr *has[RTA_PRIORITY + 1];
     char address[ADDRESS_SIZE];
-    netlink_attributes(message, sizeof(*route), has, RTA_GATEWAY);
+    netlink_attributes(message, sizeof(*route), has, RTA_PRIORITY);
     if (route->rtm_type == RTN_UNICAST && route->rtm_table == RT_TABLE_MAIN &&
         has[RTA_GATEWAY] == NULL &&
         (route->rtm_family == AF_INET6 || route->rtm_scope == RT_SCOPE_LINK) &&
@@ -54,7 +54,8 @@ static int on_route(const struct nlmsghdr *message, void *data)
         !text_is_link_local(address)) {
         struct network *network = &survey->networks[survey->count++];
         network->index = mnl_attr_get_u32(has[RTA_OIF]);
-        text_format(network->text, sizeof(network->text), "%s/%u", address, route->rtm_dst_len);
+        text_format(network->text, sizeof(network->text), "%s/%u/%u", address, route->rtm_dst_len,
+                    has[RTA_PRIORITY] == NULL ? 0 : mnl_attr_get_u32(has[RTA_PRIORITY]));
     }
     return ++survey->routes < ROUTES_MAX ? MNL_CB_OK : MNL_CB_STOP;
 }
@@ -113,15 +114,12 @@ void links_report(struct system *system, int64_t now_ms, struct buf *output)
     buf_init(&survey.report, REPORT_MAX);
     buf_text(&survey.report, "links");
     text_copy(devices, sizeof(devices), asked->devices);
+    for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++)
+        routes_list(origins[i].is_v6, origins[i].protocol, on_route, &survey);
     for (const char *name = strtok_r(devices, " ", &save); name != NULL;
-         name = strtok_r(NULL, " ", &save)) {
-        if (!lease_follows_route(name)) {
+         name = strtok_r(NULL, " ", &save))
+        if (!lease_follows_route(name))
             describe(system, &survey, addresses_device_index(system, name));
-            continue;
-        }
-        for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++)
-            routes_list(origins[i].is_v6, origins[i].protocol, on_route, &survey);
-    }
     for (size_t i = 0; i < survey.count; i++)
         describe(system, &survey, survey.networks[i].index);
     if (strcmp(buf_string(&survey.report), buf_string(&asked->told)) != 0)

@@ -6,10 +6,11 @@ NETWORKS_MAX=256
 asked_links='' told_links='' links_at=0
 
 # Network managers often add the route to an interface's network themselves.
-list_networks() { # -> $networks, a list of DEVICE,NETWORK
+list_networks() { # -> $networks, a list of DEVICE,NETWORK/METRIC
     networks=$({ "$ip" -4 route show scope link; "$ip" -6 route show proto kernel
-        "$ip" -6 route show proto ra; } 2>/dev/null | head -n $NETWORKS_MAX | while read -r network via device _; do
-            case $via$network in devfe80:*) ;; dev*/*) printf ' %s' "$device,$network" ;; esac
+        "$ip" -6 route show proto ra; } 2>/dev/null | head -n $NETWORKS_MAX | while read -r network via device rest; do
+            case " $rest" in *" metric "*) rest=${rest#*metric } ;; *) rest=0 ;; esac
+            case $via$network in devfe80:*) ;; dev*/*) printf ' %s' "$device,$network/${rest%% *}" ;; esac
         done)
 }
 
@@ -31,8 +32,8 @@ report_links() {
     [ -n "$asked_links" ] || return 0
     now
     [ -z "$told_links" ] || [ $((uptime - links_at)) -ge $LINKS_EVERY_CS ] || return 0
-    links_at=$uptime networks=''
-    case " $asked_links " in *" auto "*) list_networks ;; esac
+    links_at=$uptime
+    list_networks
     found=links$("$ip" -o link show 2>/dev/null | describe_links)
     [ "$found" = "$told_links" ] || say "$found"
     told_links=$found

@@ -54,6 +54,7 @@ static void keep_held(struct actor_node *node, const char *words)
     node->held = malloc(room * sizeof(char *) + size);
     PRE(node->held != NULL);
     node->held_count = 0;
+    node->seen_epoch = node->actor->term;
     node->has_held = true;
     char *copy = memcpy(node->held + room, words, size);
     for (char *word = strtok_r(copy, " ", &save); word != NULL; word = strtok_r(NULL, " ", &save))

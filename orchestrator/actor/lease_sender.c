@@ -463,6 +463,18 @@ static bool is_heir(const struct actor_node *node)
     return false;
 }
 
+/* A sole voter that has just started has no report yet, but may have left a long lease in its
+ * previous term. A line to any other node could remove the addresses of the other controller. */
+static bool may_hold_for_us(const struct actor_node *node)
+{
+    bool is_untouched = node->seen_epoch + 1 == node->actor->term;
+    for (const struct pending_order *pending = node->actor->pending;
+         pending != NULL && is_untouched; pending = pending->next)
+        if (is_hold_of(pending, node))
+            return true;
+    return node->held_count > 0;
+}
+
 void lease_sender_beat(struct actor_node *node)
 {
     bool is_open = node->phase == NODE_OPEN;
@@ -476,7 +488,7 @@ void lease_sender_beat(struct actor_node *node)
     }
     bool is_short = short_lease_choose(node) > 0;
     lease_sender_arm(node);
-    bool withdraws = node->actor->withdraws && node->held_count > 0;
+    bool withdraws = node->actor->withdraws && may_hold_for_us(node);
     if (!is_open || node->is_watched || !(actor_may_extend(node->actor) || withdraws))
         lease_sender_ask(node);
     else if (is_outdated(node, is_short))

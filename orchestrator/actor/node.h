@@ -142,11 +142,12 @@ struct actor_node {
     char boot[BOOT_SIZE];
     char **held; /* ADDRESS@INTERFACE, sorted, in one block with their texts; NULL: nothing yet */
     size_t held_count;
-    bool has_held;      /* They were reported on this channel. */
-    bool has_program;   /* The channel leads to ephor-node, and not to the shell. */
-    bool shell_repeats; /* The shell knows the line "repeat". That of an older gate does not. */
-    struct {            /* The newest "hold", if "repeat" can refer to it. */
-        uint64_t seq;   /* 0: there is none */
+    uint64_t seen_epoch; /* by its last answer */
+    bool has_held;       /* They were reported on this channel. */
+    bool has_program;    /* The channel leads to ephor-node, and not to the shell. */
+    bool shell_repeats;  /* The shell knows the line "repeat". That of an older gate does not. */
+    struct {             /* The newest "hold", if "repeat" can refer to it. */
+        uint64_t seq;    /* 0: there is none */
         int64_t uptime_cs;
         char *text; /* behind its number */
     } base;

@@ -17,6 +17,7 @@ struct node_link {
     char interface[INTERFACE_SIZE], mac[MAC_TEXT_SIZE];
     struct ip_address network;
     int64_t length; /* of its prefix; -1: The row has no network. */
+    int64_t metric; /* of the route to that network */
     enum { LINK_ABSENT, LINK_DOWN, LINK_UP } state;
 };
 
@@ -68,7 +69,8 @@ static bool is_same_row(const struct node_link *a, const struct node_link *b)
            strcmp(a->interface, b->interface) == 0;
 }
 
-/* Returns whether clients may know the interface by an outdated MAC address. */
+/* Returns whether clients may know an address by an outdated MAC address. Linux answers on all
+ * interfaces of a network, so the loss of any one counts. */
 static bool note_row(struct node_links *links, const struct node_links *before,
                      const struct node_link *row)
 {
@@ -83,11 +85,11 @@ static bool note_row(struct node_links *links, const struct node_links *before,
         links->rows = rows;
     }
     links->rows[i] = *row;
-    return i < before->count && row->state == LINK_UP &&
-           (before->rows[i].state != LINK_UP || strcmp(before->rows[i].mac, row->mac) != 0);
+    return i < before->count &&
+           (before->rows[i].state != row->state || strcmp(before->rows[i].mac, row->mac) != 0);
 }
 
-/* The word is INTERFACE,up|down,MAC[,NETWORK/LENGTH]... */
+/* The word is INTERFACE,up|down,MAC[,NETWORK/LENGTH/METRIC]... */
 static bool read_word(struct node_links *links, const struct node_links *before, char *word)
 {
     struct node_link row = {.length = -1};
@@ -98,10 +100,13 @@ static bool read_word(struct node_links *links, const struct node_links *before,
         return false;
     row.state = strcmp(state, "up") == 0 ? LINK_UP : LINK_DOWN;
     bool has_changed = note_row(links, before, &row);
-    for (char *length; (length = strsep(&word, ",")) != NULL;)
-        if (neighbour_parse_address(strsep(&length, "/"), &row.network) && length != NULL &&
-            text_parse_int(length, 0, row.network.is_v6 ? 128 : 32, &row.length))
+    for (char *rest; (rest = strsep(&word, ",")) != NULL;) {
+        const char *network = strsep(&rest, "/"), *length = strsep(&rest, "/");
+        if (rest != NULL && neighbour_parse_address(network, &row.network) &&
+            text_parse_int(length, 0, row.network.is_v6 ? 128 : 32, &row.length) &&
+            text_parse_int(rest, 0, UINT32_MAX, &row.metric))
             note_row(links, before, &row);
+    }
     return has_changed;
 }
 
@@ -143,7 +148,9 @@ static bool is_better(const struct node_link *a, const struct node_link *b)
 {
     if ((a->state == LINK_ABSENT) != (b->state == LINK_ABSENT))
         return b->state == LINK_ABSENT;
-    return a->length != b->length ? a->length > b->length : strcmp(a->interface, b->interface) < 0;
+    if (a->length != b->length)
+        return a->length > b->length;
+    return a->metric != b->metric ? a->metric < b->metric : strcmp(a->interface, b->interface) < 0;
 }
 
 static const struct node_link *find_row(const struct actor_node *node, const char *address,
@@ -156,7 +163,8 @@ static const struct node_link *find_row(const struct actor_node *node, const cha
         return NULL;
     for (size_t i = 0; i < node->links.count; i++) {
         const struct node_link *row = &node->links.rows[i];
-        if ((follows_route ? covers(row, &parsed) : strcmp(row->interface, interface) == 0) &&
+        if ((follows_route ? covers(row, &parsed)
+                           : row->length < 0 && strcmp(row->interface, interface) == 0) &&
             (best == NULL || is_better(row, best)))
             best = row;
     }
@@ -206,12 +214,15 @@ const char *node_links_explain(const struct actor_node *node, const char *addres
     return text;
 }
 
-/* A service may create a configured interface when it starts, so its absence says nothing. */
+/* A node that has lost its own address in the network has no route back to the clients. A service
+ * may create a configured interface when it starts, so the absence of that says nothing. */
 static bool lacks_link(const struct actor_node *node, const char *address, const char *interface)
 {
     const struct node_link *row = find_row(node, address, interface);
-    return row != NULL && (row->state == LINK_DOWN ||
-                           (row->state == LINK_ABSENT && lease_follows_route(interface)));
+    const struct node_link *network = find_row(node, address, INTERFACE_AUTO);
+    if (row == NULL || (row->state == LINK_ABSENT && !lease_follows_route(interface)))
+        return false;
+    return row->state == LINK_DOWN || (network != NULL && network->state == LINK_ABSENT);
 }
 
 bool node_links_lack_carrier(const struct actor_node *node, const char *name)

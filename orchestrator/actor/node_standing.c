@@ -91,6 +91,7 @@ void node_answers(struct actor_node *node, uint64_t epoch)
     if (node->since_ms == 0)
         node->since_ms = now_mono_ms();
     node->patience_ms = NODE_PATIENCE_MS;
+    node->seen_epoch = epoch;
     if (node->back_off_ms > BACK_OFF_OPENED_MS)
         node->back_off_ms = BACK_OFF_OPENED_MS;
     node->problem[0] = '\0';

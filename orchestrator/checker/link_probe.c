@@ -84,7 +84,7 @@ static void on_end(void *data)
 static int ask(struct link_probe *probe, size_t i, const char *address)
 {
     struct question *question = &probe->questions[i];
-    struct segment segment;
+    struct segment segment = {.index = probe->questions[GATEWAY].segment};
     *question =
         (struct question){.names_us = i == PEER, .cb = on_answer, .data = &probe->targets[i]};
     if (i == GATEWAY)

@@ -222,6 +222,7 @@ static void start_cluster(struct action *a)
     m.address = lend(body->gateway[0] != '\0' ? body->gateway : body->address);
     m.wanted = kind_of(body->kind);
     m.observer = is_observer(body);
+    m.force = body->force;
     m.accept_loss = body->accept_loss;
     m.fences = body->fence;
     m.strict = body->strict;

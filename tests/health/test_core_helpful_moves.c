@@ -174,6 +174,16 @@ TEST(only_a_written_limit_keeps_a_service_on_a_dead_cable, .rows = 2)
     }
 }
 
+TEST(a_drain_waits_for_a_missing_interface, .rows = 2)
+{
+    begin();
+    bench_ready(&b, "web", "n2", _i == 0 ? "there is no interface eth1" : "nginx is not found");
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    ck_assert_int_eq(leaves("n1"), _i == 1);
+    bench_ready(&b, "web", "n2", "");
+    ck_assert(leaves("n1"));
+}
+
 TEST(a_crash_that_a_restart_cures_moves_nothing)
 {
     begin_with_page();

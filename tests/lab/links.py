@@ -20,12 +20,15 @@ def holds(lab: Any, node: int) -> bool:
 
 
 def follow_the_carrier(lab: Any) -> None:
-    """The nodes have different names for the second network, and the VIP names none. n2 is set up as by dhcpcd."""
+    """The nodes have different names for the second network, and the VIP names none. n2 is set up as by dhcpcd,
+    and has a spare interface in that network."""
     for node in 1, 2:
         ip(lab, f"n{node}", f"link add lan{node} type veth peer name cable", "link set cable up",
            f"link set lan{node} up", f"address add 10.78.0.{node}/24 dev lan{node}")
     ip(lab, "n2", "address replace 10.78.0.2/24 dev lan2 noprefixroute", "route flush 10.78.0.0/24",
-       "route add 10.78.0.0/24 dev lan2 proto dhcp scope link")
+       "route add 10.78.0.0/24 dev lan2 proto dhcp scope link",
+       "link add a-spare type veth peer name unplugged", "link set a-spare up",
+       "address add 10.78.0.22/24 dev a-spare metric 600")
     lab.edit_all((VIP, SECOND_VIP), ('interface = "eth0";', ""))
     lab.cluster.leader().ctl("config", "apply", "--yes")
     wait_for("n1 finds its interface by the route", lambda: holds(lab, 1), 30)
@@ -44,6 +47,18 @@ def a_service_leaves_a_node_without_a_carrier(lab: Any) -> None:
 @scenario(controllers=3, shell=(1, 2), seconds=15)
 def the_shell_reports_carriers_and_networks(lab: Any) -> None:
     follow_the_carrier(lab)
+
+
+@scenario(controllers=3, seconds=15)
+def a_service_leaves_a_node_that_has_lost_its_network(lab: Any) -> None:
+    for node in 1, 2:
+        ip(lab, f"n{node}", "link add lan type veth peer name cable", "link set cable up", "link set lan up",
+           f"address add 10.78.0.{node}/24 dev lan")
+    lab.edit_all((VIP, SECOND_VIP), ('interface = "eth0";', 'interface = "lan";'))
+    lab.cluster.leader().ctl("config", "apply", "--yes")
+    wait_for("n1 has the address", lambda: SECOND_VIP in ip(lab, "n1", "address show dev lan"), 30)
+    ip(lab, "n1", "address flush dev lan")
+    wait_for("it moves", lambda: SECOND_VIP in ip(lab, "n2", "address show dev lan"), 30)
 
 
 def role_of(controller: Any) -> str:

@@ -82,11 +82,14 @@ static const struct request {
     const char *refusal;
     uint32_t leader, marked_only;
     bool is_stale, is_no_pair, was_left_behind, is_joining, has_lost_entries, is_storage_broken;
-    bool has_just_started, had_gateway_gap, owns_link, has_old_rules, lacks_carrier;
+    bool has_just_started, had_gateway_gap, owns_link, has_old_rules, lacks_carrier, lacks_login,
+        forces;
 } requests[] = {
     {.refusal = ""},
     {"has a leader", .leader = 2},
     {"have no carrier", .lacks_carrier = true},
+    {"cannot log in", .lacks_carrier = true, .lacks_login = true},
+    {"", .lacks_carrier = true, .forces = true},
     {"", .marked_only = 1},
     {"", .is_stale = true, .has_just_started = true},
     {"", .is_stale = true, .had_gateway_gap = true},
@@ -120,7 +123,10 @@ TEST(a_takeover_by_hand_needs_the_whole_log_and_no_leader, .rows = COUNT_OF(requ
     quorum.pair.beacons.view = (struct beacon_view){.since_ms = 1, .until_ms = START_MS};
     quorum.pair.fence.has_met = !row->has_just_started;
     quorum.machine.core->rules = row->has_old_rules ? RULES_ALONE - 1 : RULES_ALONE;
-    Ephor__Reach reach = {.n_unlinked = row->lacks_carrier};
+    Ephor__Reach reach = {.node = core_node(quorum.machine.core, OWN)->name,
+                          .reachable = !row->lacks_login,
+                          .n_unlinked = row->lacks_carrier};
+    request.force = row->forces;
     quorum.pair.beacons.own_reach = &reach;
     takeover_on_request(&quorum, &request);
     quorum.pair.beacons.own_reach = NULL;

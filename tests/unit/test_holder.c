@@ -124,6 +124,23 @@ TEST(the_holder_is_blamed_only_while_another_machine_is_heard, .rows = COUNT_OF(
     ASSERT_ANSWER("10.9.0.100", CRITICAL, bystanders[_i].reason, "no machine answers");
 }
 
+/* Its firewall drops the unicasts, so it looks like a switch that answers from its cache. */
+TEST(a_holder_that_has_answered_unicasts_has_to_go_on_with_that, .rows = 2)
+{
+    if (!segment_init())
+        return;
+    pid_t n1 = machine_new(11);
+    run_in(n1, "ip addr add 10.9.0.100/32 dev eth0");
+    if (_i == 1)
+        ASSERT_ANSWER("10.9.0.100", OK, "", "n1 answers");
+    run_in(n1, "nft 'table arp cache { chain in { type filter hook input priority 0; "
+               "meta pkttype host arp operation request drop; }; }'");
+    const struct observation *o = ask("10.9.0.100");
+    for (int i = 0; i < 15 * _i && o->state == EPHOR__STATE__STATE_OK; i++)
+        o = ask("10.9.0.100");
+    ck_assert_int_eq(o->state, _i == 1 ? EPHOR__STATE__STATE_CRITICAL : EPHOR__STATE__STATE_OK);
+}
+
 TEST(a_stranger_answers)
 {
     if (!segment_init())

@@ -98,7 +98,7 @@ TEST(routes_tell_the_link)
 TEST(a_default_router_is_found_outside_of_the_networks, .rows = 2)
 {
     struct ip_address router, other;
-    struct segment s;
+    struct segment s = {.index = 0}, known;
     if (!segment_init())
         return;
     ck_assert(neighbour_parse_address(_i == 0 ? "192.0.2.1" : "fe80::1", &router));
@@ -108,8 +108,12 @@ TEST(a_default_router_is_found_outside_of_the_networks, .rows = 2)
               "ip route add default via fe80::1 dev br0");
     ck_assert_int_eq(segment_find_gateway(&router, &s), ERR_OK);
     ck_assert_str_eq(s.interface, "br0");
+    known = s;
+    s.index = 0;
     ck_assert_int_eq(segment_find_gateway(&other, &s), ERR_NOT_FOUND);
     ck_assert_int_eq(segment_find(&router, &s), ERR_NOT_FOUND);
+    run_in(0, "ip route del default; ip -6 route del default");
+    ck_assert_int_eq(segment_find_gateway(&router, &known), _i == 0 ? ERR_NOT_FOUND : ERR_OK);
 }
 
 TEST(a_link_without_carrier_is_told_from_none)

@@ -1,8 +1,10 @@
 #include "orchestrator/core/addresses/carrier.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/replication/patience.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/state/stale.h"
@@ -52,10 +54,27 @@ void carrier_apply(struct core *core, int32_t node, const char *const *vips, uin
     }
 }
 
+/* The node has said so in its report of readiness. A start or a hook might still create it. */
+static bool lacks_interface(const struct core *core, int32_t member)
+{
+    if (member == NONE || core->rules < RULES_CARRIER)
+        return false;
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    const char *unready = core_member_more(core, m)->unready;
+    return (text_starts_with(unready, "there is no interface ") ||
+            text_starts_with(unready, "no interface is in ")) &&
+           !activity_moves_by_command(s) && !s->is_tied &&
+           service_settings(s)->before_timeout_ms == 0;
+}
+
 const char *route_fault(const struct core *core, int32_t member)
 {
-    return carrier_is_missing(core, member) ? _("the interface of its address has no carrier")
-                                            : bgp_fault(core, member);
+    if (carrier_is_missing(core, member))
+        return _("the interface of its address has no carrier, or has lost its network");
+    return lacks_interface(core, member)
+               ? core_member_more(core, core_member(core, member))->unready
+               : bgp_fault(core, member);
 }
 
 static int32_t find_holder(const struct core *core, const struct vip *vip)

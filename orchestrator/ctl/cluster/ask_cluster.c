@@ -72,7 +72,9 @@ int ask_cluster_takeover(const struct ctl *ctl)
     if (!ask_yes(ctl, "Take over?"))
         return CTL_FAILED;
     return ctl_request(ctl, HANDLER_CLUSTER_TAKEOVER,
-                       ctl->accepts_loss ? json_pack("{s:b}", "accept_loss", 1) : json_object());
+                       json_pack("{s:o*, s:o*}", "accept_loss",
+                                 ctl->accepts_loss ? json_true() : NULL, "force",
+                                 ctl->forces ? json_true() : NULL));
 }
 
 int ask_cluster_clear_dropped(const struct ctl *ctl)

@@ -276,7 +276,7 @@ const struct ctl_verb cluster_verbs[] = {
     {"promote", "promote NAME", 1, 1, ask_cluster_promote},
     {"remove", "remove NAME [--yes]", 1, 1, ask_cluster_remove},
     {"transfer", "transfer [NAME]", 0, 1, ask_cluster_transfer},
-    {"takeover", "takeover [--accept-loss] [--yes]", 0, 0, ask_cluster_takeover},
+    {"takeover", "takeover [--accept-loss] [--force] [--yes]", 0, 0, ask_cluster_takeover},
     {"clear-dropped", "clear-dropped", 0, 0, ask_cluster_clear_dropped},
     {"tie-breaker", "tie-breaker GATEWAY|fence|none [--strict]", 1, 1, ask_cluster_tie_breaker},
     {"engine", "engine NAME [--yes]", 1, 1, ask_cluster_engine},

@@ -177,7 +177,9 @@ static void print_tie_breaker(const json_t *cluster)
         fputs(", but it does not work: ", stdout);
         out_text(json_text(pair, "tie_breaker_problem"));
     }
-    puts(json_flag(tie_breaker, "set_aside") ? ".\nIt is set aside until it answers again." : ".");
+    puts(json_flag(tie_breaker, "set_aside")
+             ? ".\nIt is set aside until it answers both controllers again."
+             : ".");
 }
 
 static void print_dropped(const json_t *cluster)

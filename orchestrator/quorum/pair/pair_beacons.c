@@ -274,7 +274,8 @@ static bool is_beacon_due(const struct quorum *q)
     if (is_recent(q, view->received_ms))
         return now_mono_ms() - q->pair.beacons.last_but_one_ms >= three_beats_ms;
     if (!is_sole_voter(q) || view->is_unproven)
-        return now_mono_ms() - view->answered_ms >= q->fresh_ms / 2;
+        return now_mono_ms() - (has_lost_gateway(q) ? q->pair.probed_ms : view->answered_ms) >=
+               q->fresh_ms / 2;
     return now_mono_ms() - q->pair.probed_ms >= three_beats_ms;
 }
 

@@ -7,6 +7,7 @@
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/pair/pair.h"
@@ -113,14 +114,6 @@ static bool has_leader(const struct quorum *q, const struct engine_status *statu
            !(is_learner && now_mono_ms() - status->contact_ms >= 2 * q->fresh_ms);
 }
 
-static bool lacks_all_carriers(const struct quorum *q)
-{
-    const Ephor__Reach *reach = q->pair.beacons.own_reach;
-    const struct core *core = quorum_newest(q)->core;
-    return reach != NULL && core != NULL && reach->n_unlinked > 0 &&
-           reach->n_unlinked >= (size_t)core_vip_count(core);
-}
-
 const char *takeover_find_obstacle(const struct quorum *q)
 {
     struct engine_status status;
@@ -139,9 +132,6 @@ const char *takeover_find_obstacle(const struct quorum *q)
         (!has_rules(q) && !roster_is_pair_for(engine_members(q->engine), q->controller)))
         return "this controller has not caught up with the other one yet, and lacks decisions; "
                "start that one, or see 'ephorctl cluster recover'";
-    if (lacks_all_carriers(q))
-        return "the interfaces of this machine's addresses have no carrier, so a takeover would "
-               "serve no client; check its cables and switch ports first";
     return NULL;
 }
 
@@ -165,6 +155,30 @@ void takeover_feed(const struct quorum *q, Ephor__FeedState *feed)
                                 takeover_has_data(quorum_newest(q)->core);
 }
 
+#define OR_FORCE "; to take over anyway, as for a change of the configuration, add --force"
+
+/* Returns why no client would be served afterwards, or NULL. A third node may always help. */
+static const char *find_futility(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    const Ephor__Reach *reach = q->pair.beacons.own_reach;
+    const struct core *core = quorum_newest(q)->core;
+    if (reach == NULL || core == NULL || core_vip_count(core) == 0)
+        return NULL;
+    int32_t own = core_find_node(core, reach->node);
+    int32_t other = controller_hosts_find_member(core, roster_partner(m, q->controller));
+    for (int32_t i = 0; i < core_member_count(core); i++)
+        if (core_member(core, i)->node != own && core_member(core, i)->node != other)
+            return NULL;
+    if (!reach->reachable)
+        return "this controller cannot log in to its own machine, so a takeover would serve no "
+               "client: repair its sshd, and repeat this a few seconds later" OR_FORCE;
+    return reach->n_unlinked < (size_t)core_vip_count(core)
+               ? NULL
+               : "the interfaces of this machine's addresses have no carrier, so a takeover would "
+                 "serve no client: check its cables first" OR_FORCE;
+}
+
 /* Raft refuses the first attempt if it has heard of a takeover that the log lacks. */
 static const char *take_over_by_hand(struct quorum *q, const Ephor__ClusterRequest *r,
                                      bool accepts_loss)
@@ -176,6 +190,8 @@ static const char *take_over_by_hand(struct quorum *q, const Ephor__ClusterReque
     const char *obstacle = takeover_find_obstacle(q);
     char why[LINE_SIZE];
     text_format(why, sizeof(why), "%s asks for a takeover", r->author);
+    if (obstacle == NULL && !r->force)
+        obstacle = find_futility(q);
     if (obstacle != NULL || (!takeover_may_be_stale(q) && go_alone(q, how, why)))
         return obstacle;
     how.origin = EPHOR__ORIGIN__ORIGIN_STALE;

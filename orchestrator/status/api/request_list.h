@@ -70,7 +70,8 @@ enum { REQUEST_NAMES_MAX = 1000 };
     R(X, CLUSTER_ENGINE, "cluster_engine", "/api/v1/cluster/engine", TOKEN_ADMIN, \
       start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_ENGINE, HAS(name), HAS(reason)) \
     R(X, CLUSTER_TAKEOVER, "cluster_takeover", "/api/v1/cluster/takeover", TOKEN_ADMIN, \
-      start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, 0, HAS(accept_loss) | HAS(reason)) \
+      start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_TAKE_OVER, 0, \
+      HAS(accept_loss) | HAS(force) | HAS(reason)) \
     R(X, CLUSTER_CLEAR_DROPPED, "cluster_clear_dropped", "/api/v1/cluster/clear-dropped", \
       TOKEN_ADMIN, start_cluster, EPHOR__CLUSTER_VERB__CLUSTER_CLEAR_DROPPED, 0, HAS(reason)) \
     R(X, CLUSTER_TIE_BREAKER, "cluster_tie_breaker", "/api/v1/cluster/tie-breaker", TOKEN_ADMIN, \

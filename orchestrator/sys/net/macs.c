@@ -17,6 +17,7 @@ enum {
     MACS_MAX = 4,         /* of one machine: it answers on each of its interfaces there */
     MACHINES_MAX = 10000, /* as many nodes as there may be; then the oldest are forgotten */
     HOST_SIZE = 256,
+    PROOFS_MAX = 256, /* holders of addresses; then the oldest are forgotten */
 };
 
 struct machine { /* as it is known on one segment */
@@ -41,6 +42,10 @@ struct macs {
     struct machine *machines; /* the newest first */
     size_t count;
     struct resolution *resolution;
+    struct proof {
+        uint8_t mac[MAC_SIZE];
+        int64_t at_ms;
+    } proofs[PROOFS_MAX];
 };
 
 static bool is_of(const struct machine *machine, const uint8_t mac[MAC_SIZE])
@@ -203,6 +208,31 @@ enum mac_owner macs_owner(const struct macs *macs, const struct segment *segment
         return MAC_NOT_KNOWN;
     return is_of(machine, mac) || (machine->is_this_one && is_local(mac)) ? MAC_ITS_OWN
                                                                           : MAC_ANOTHERS;
+}
+
+/* Returns the place of this MAC, or else the oldest one. */
+static size_t find_proof(const struct macs *macs, const uint8_t mac[MAC_SIZE])
+{
+    size_t oldest = 0;
+    for (size_t i = 0; i < PROOFS_MAX; i++) {
+        if (memcmp(macs->proofs[i].mac, mac, MAC_SIZE) == 0)
+            return i;
+        oldest = macs->proofs[i].at_ms < macs->proofs[oldest].at_ms ? i : oldest;
+    }
+    return oldest;
+}
+
+void macs_note_proof(struct macs *macs, const uint8_t mac[MAC_SIZE])
+{
+    struct proof *proof = &macs->proofs[find_proof(macs, mac)];
+    memcpy(proof->mac, mac, MAC_SIZE);
+    proof->at_ms = now_mono_ms();
+}
+
+int64_t macs_proof_ms(const struct macs *macs, const uint8_t mac[MAC_SIZE])
+{
+    const struct proof *proof = &macs->proofs[find_proof(macs, mac)];
+    return memcmp(proof->mac, mac, MAC_SIZE) == 0 ? proof->at_ms : 0;
 }
 
 struct macs *macs_new(struct loop *loop, struct neighbours *neighbours)

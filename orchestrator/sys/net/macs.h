@@ -20,4 +20,9 @@ enum mac_owner { MAC_ITS_OWN, MAC_ANOTHERS, MAC_NOT_KNOWN /* it has never answer
 enum mac_owner macs_owner(const struct macs *macs, const struct segment *segment, const char *host,
                           const uint8_t mac[MAC_SIZE]);
 
+/* A switch may answer broadcasts from its cache, so only an answer to a unicast proves life. These
+ * remember the last one of a MAC; 0 means that it has never given one. */
+void macs_note_proof(struct macs *macs, const uint8_t mac[MAC_SIZE]);
+int64_t macs_proof_ms(const struct macs *macs, const uint8_t mac[MAC_SIZE]);
+
 #endif

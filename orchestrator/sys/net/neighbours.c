@@ -189,6 +189,8 @@ static ssize_t send_v4(int fd, const struct segment *segment, const struct quest
                               .sll_halen = MAC_SIZE};
     uint8_t packet[QUESTION_SIZE_MAX];
     memset(all.sll_addr, 0xff, MAC_SIZE);
+    if (question->to_mac != NULL)
+        memcpy(all.sll_addr, question->to_mac, MAC_SIZE);
     neighbour_write_request(packet, segment->mac, sender_of(segment, question),
                             question->address.bytes);
     size_t size =

@@ -21,7 +21,8 @@ typedef void neighbour_cb(void *data, const uint8_t mac[MAC_SIZE]);
 
 struct question { /* the caller's memory; below the line it is ours, and zeroed at first */
     struct ip_address address;
-    bool names_us; /* IPv4: tell who asks; else nobody learns anything from it */
+    bool names_us;         /* IPv4: tell who asks; else nobody learns anything from it */
+    const uint8_t *to_mac; /* IPv4: only this machine is asked; NULL: all are. */
     neighbour_cb *cb;
     const uint8_t *beacon; /* It is sent with the question; NULL: none. */
     void (*on_beacon)(void *data, const uint8_t beacon[BEACON_SIZE]); /* required with a beacon */

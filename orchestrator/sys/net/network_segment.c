@@ -126,8 +126,16 @@ int segment_find(const struct ip_address *address, struct segment *segment)
 int segment_find_gateway(const struct ip_address *gateway, struct segment *segment)
 {
     static const struct ip_address anywhere = {.is_v6 = true, .bytes = {0x20, 0x01, 0x0d, 0xb8}};
-    int err = segment_find(gateway, segment);
-    if (err != ERR_NOT_FOUND)
+    int known = segment->index, err = segment_find(gateway, segment);
+    if (err == ERR_NOT_FOUND)
+        err = find_route(is_link_local(gateway) ? &anywhere : gateway, gateway, segment);
+    if (err != ERR_NOT_FOUND || known == 0 || !is_link_local(gateway))
         return err;
-    return find_route(is_link_local(gateway) ? &anywhere : gateway, gateway, segment);
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return ERR_IO;
+    segment->index = known;
+    err = look_at(fd, segment);
+    close(fd);
+    return err;
 }

@@ -17,7 +17,8 @@ struct segment {
  * there, and down; ERR_IO. */
 int segment_find(const struct ip_address *address, struct segment *segment);
 
-/* This also finds a default router that is link-local, or outside of the link's networks. */
+/* This also finds a default router that is link-local, or outside of the link's networks.
+ * `segment` has the previous result or zeros, because the route to a router may expire. */
 int segment_find_gateway(const struct ip_address *gateway, struct segment *segment);
 
 #endif
