@@ -17,7 +17,7 @@ ARP_MAX_PER_S = 10  # Switches with ARP inspection commonly disable a port at 15
 NOTICE_S = 5  # Both tools react to a failure within this time.
 SETTLE_MAX_S = 20
 VRRP_FAILOVER_S = 3.3
-OLD_RELEASE = "f786163"  # 0.3.0
+OLD_RELEASE, LAST_RELEASE = "f786163", "51da5df"  # 0.3.0 and 0.4.0
 ROUTER, SECOND_VIP, IPV6_VIP = "10.77.0.1", "10.77.0.101", "fd77::100"
 DEFAULT_ROUTE = f"route replace default via {ROUTER}"
 
@@ -318,6 +318,8 @@ MACHINES = [
     on(LAN, "upgraded", *upgrade("n2"), *upgrade("n1"), upkeep.edit_policy(), holder_dies, release=OLD_RELEASE),
     on(LAN, "upgrade-interrupted", *upgrade("n2"), *dies_and_returns("n1"), *upgrade("n1"), upkeep.edit_policy(),
        holder_dies, release=OLD_RELEASE),
+    on(LAN, "upgraded-from-0.4.0", *upgrade("n2"), *upgrade("n1"), upkeep.edit_policy(), holder_dies,
+       release=LAST_RELEASE),
 ]
 
 NETWORKS = [*INTERFACES, *GATEWAYS, *SWITCHES, *ADDRESSES, *MACHINES]
