@@ -165,10 +165,10 @@ static void say_nobody(struct holder_run *holder)
         check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "nobody",
                          "no machine answers for %s", holder->check->host);
     else
-        check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "unreachable",
-                         "no machine answers for %s, and no other one is heard on %s: check the "
-                         "switch ports of the holder and of this controller",
-                         holder->check->host, holder->segment.interface);
+        check_set_result(
+            holder->run, EPHOR__STATE__STATE_CRITICAL, "unreachable",
+            "no machine answers for %s; %s is silent: check the switch ports of all nodes",
+            holder->check->host, holder->segment.interface);
 }
 
 /* In the order of the policy, once no more answers come in. */

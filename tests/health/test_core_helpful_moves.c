@@ -174,6 +174,20 @@ TEST(only_a_written_limit_keeps_a_service_on_a_dead_cable, .rows = 2)
     }
 }
 
+TEST(a_drain_to_a_node_that_nobody_reaches_is_undone)
+{
+    begin_with_page();
+    core_check(b.core, PAGE)->asks_holder = true;
+    bench_ask(&b, VERB_MAINTENANCE_ON, "", "n1");
+    hand_over("n1", "n2");
+    fails(PAGE, CAUSE_SILENT);
+    bench_wait(&b, RETURN_MS);
+    hand_over("n2", "n1");
+    passes(PAGE);
+    bench_wait(&b, 30000);
+    ck_assert(!leaves("n1") && is_explained(RULE_UNANNOUNCED, "did not work there last time"));
+}
+
 TEST(a_drain_waits_for_a_missing_interface, .rows = 2)
 {
     begin();

@@ -1,6 +1,8 @@
 #include "orchestrator/core/addresses/vip_visibility.h"
 
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/verdicts/survey.h"
 
 /* An opinion from before a move names the old holder: it counts until somebody has looked again. A
  * node that is not named may be any. */
@@ -19,6 +21,24 @@ bool vip_is_unseen(const struct core *core, const struct vip *vip)
                 return true;
     }
     return false;
+}
+
+/* Only a controller that receives packets of other machines reports silence; any other may itself
+ * be cut off. One that runs on the holder always finds the address, so a tie is enough. If another
+ * machine answers for the address, that one is to blame. */
+bool vip_check_finds_nobody(const struct core *core, const struct check *check)
+{
+    uint32_t silent = 0, found = 0;
+    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
+        const struct opinion *o = core_opinion(core, check, seat);
+        bool has_failed = o->is_known && o->state == STATE_CRITICAL;
+        if (has_failed && !survey_is_lost(o->cause))
+            return false;
+        silent += has_failed && o->cause == CAUSE_SILENT && core_sees(core, seat);
+        found += o->is_known && o->state == STATE_OK && core_sees(core, seat);
+    }
+    return check->asks_holder && core->rules >= RULES_CARRIER && check->verdict == STATE_CRITICAL &&
+           silent > 0 && silent >= found;
 }
 
 static void write_journal(const struct core *core, const struct vip *vip, struct effects *effects)

@@ -12,4 +12,7 @@ bool vip_is_unseen(const struct core *core, const struct vip *vip);
  * that is over. Returns when to look again. */
 int64_t vip_visibility_report(struct core *core, int32_t service, struct effects *effects);
 
+/* Is this a holder check whose failure is the fault of the holder or its port? */
+bool vip_check_finds_nobody(const struct core *core, const struct check *check);
+
 #endif

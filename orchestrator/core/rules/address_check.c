@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/translate.h"
-#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
@@ -23,31 +22,13 @@ enum {
     SHARE_LINGERS_MS = 300000, /* A share may outlast its cause for so long. */
 };
 
-/* Only a controller that receives packets of other machines reports silence; any other may itself
- * be cut off. One that runs on the holder always finds the address, so a tie is enough. If another
- * machine answers for the address, that one is to blame. */
-static bool finds_nobody(const struct core *core, const struct check *check)
-{
-    uint32_t silent = 0, found = 0;
-    for (uint32_t seat = 1; seat <= CONTROLLERS_MAX; seat++) {
-        const struct opinion *o = core_opinion(core, check, seat);
-        bool has_failed = o->is_known && o->state == STATE_CRITICAL;
-        if (has_failed && !survey_is_lost(o->cause))
-            return false;
-        silent += has_failed && o->cause == CAUSE_SILENT && core_sees(core, seat);
-        found += o->is_known && o->state == STATE_OK && core_sees(core, seat);
-    }
-    return core->rules >= RULES_CARRIER && check->verdict == STATE_CRITICAL && silent > 0 &&
-           silent >= found;
-}
-
 /* Returns a check that can move the address and whose result is at least so bad, or NULL. */
 static const struct check *find_check(const struct core *core, const struct vip *vip,
                                       enum serving least)
 {
     for (int32_t i = vip->checks; i != NONE; i = core_check(core, i)->next) {
         const struct check *check = core_check(core, i);
-        if ((check->asks_holder ? finds_nobody(core, check) : check_has_power(check)) &&
+        if ((check->asks_holder ? vip_check_finds_nobody(core, check) : check_has_power(check)) &&
             health_of_check(core, i).serving >= least)
             return check;
     }

@@ -4,6 +4,7 @@
 #include "orchestrator/core/addresses/bgp.h"
 #include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/addresses/publication.h"
+#include "orchestrator/core/addresses/vip_visibility.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/ledger/activity.h"
 #include "orchestrator/core/ledger/causes.h"
@@ -95,14 +96,20 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
 {
     int32_t target = dependency_member_on(core, service, to);
     const char *fault = route_fault(core, target);
-    int64_t retry_ms = bgp_has_omitted(core, target)
+    const struct service *s = core_service(core, service);
+    bool was_unreached = core->rules >= RULES_CARRIER && target != NONE && s->from == target &&
+                         ledger_was_moved_by(s, RULE_ADDRESS_CHECK);
+    int64_t retry_ms = was_unreached || bgp_has_omitted(core, target)
                            ? core_member_more(core, core_member(core, target))->left_until_ms
                            : 0;
-    if (fault == NULL && rule == RULE_DRAIN && core->at_ms < retry_ms &&
-        !core_service(core, service)->is_spread) {
+    if (fault == NULL && rule == RULE_DRAIN && core->at_ms < retry_ms && !s->is_spread) {
         rule_wake(d, retry_ms);
-        fault = _("it did not export the address last time; once that is mended, use 'ephorctl "
-                  "failover'");
+        fault =
+            was_unreached
+                ? _("the address did not work there last time; once that is mended, use 'ephorctl "
+                    "failover'")
+                : _("it did not export the address last time; once that is mended, use 'ephorctl "
+                    "failover'");
     }
     if (fault == NULL || !planned_move_is_optional(core, service, from, rule) ||
         route_fault(core, dependency_member_on(core, service, from)) != NULL)
@@ -253,14 +260,22 @@ int32_t planned_move_find_routed(const struct core *core, int32_t head)
     return node == NONE ? NONE : dependency_member_on(core, head, node);
 }
 
-/* A wrong export filter shows only after the drain was reported as done. Work on the node may have
- * begun, so only addresses return: nothing is started or promoted there. */
+static bool is_unreached(const struct core *core, const struct service *s)
+{
+    for (int32_t v = s->vips; v != NONE; v = core_vip(core, v)->next)
+        for (int32_t i = core_vip(core, v)->checks; i != NONE; i = core_check(core, i)->next)
+            if (vip_check_finds_nobody(core, core_check(core, i)))
+                return true;
+    return bgp_has_omitted(core, s->active) && bgp_fault(core, s->active) != NULL;
+}
+
+/* A wrong export filter or VLAN shows only after the drain was reported as done. Work on the node
+ * may have begun, so only addresses return: nothing is started or promoted there. */
 static bool is_drain_unannounced(const struct core *core, int32_t member)
 {
     const struct service *s = core_service(core, core_member(core, member)->service);
     return ledger_was_moved_by(s, RULE_DRAIN) && s->from == member && s->vips != NONE &&
-           !s->is_tied && !activity_moves_by_command(s) && bgp_has_omitted(core, s->active) &&
-           bgp_fault(core, s->active) != NULL &&
+           !s->is_tied && !activity_moves_by_command(s) && is_unreached(core, s) &&
            core->at_ms < core_vip(core, s->vips)->since_ms + EXPORT_KNOWN_MS;
 }
 

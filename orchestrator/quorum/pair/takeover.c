@@ -175,8 +175,8 @@ static const char *find_futility(const struct quorum *q)
                "client: repair its sshd, and repeat this a few seconds later" OR_FORCE;
     return reach->n_unlinked < (size_t)core_vip_count(core)
                ? NULL
-               : "the interfaces of this machine's addresses have no carrier, so a takeover would "
-                 "serve no client: check its cables first" OR_FORCE;
+               : "the interfaces of this machine's addresses have no carrier or no network, so a "
+                 "takeover would serve no client: repair that first" OR_FORCE;
 }
 
 /* Raft refuses the first attempt if it has heard of a takeover that the log lacks. */
