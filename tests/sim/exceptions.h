@@ -17,8 +17,8 @@
       "If an assumption of this section fails, both nodes may answer until the controllers "       \
       "reach each other.")                                                                         \
     X(UNATTENDED, "unattended", "ONE-HOLDER", \
-      "If the controller of one of two holders has stopped or hangs, its address ends when the " \
-      "two meet or its lease ends.") \
+      "If the controller of one of two holders has stopped, hangs, cannot log in to it or has "    \
+      "lost its disk, its address ends when the two meet or its lease ends.")                      \
     X(HUNG_PROBE, "hung-probe", "ONE-HOLDER", \
       "Without beacons, a machine that hangs between its probe and the acquisition can add an " \
       "address that the other one has taken meanwhile.") \

@@ -178,7 +178,7 @@ static int count_alone(const struct whole *whole)
 /* No controller is left there that could end a lease early. */
 static bool is_unattended(const struct whole_controller *c)
 {
-    return c->server->state == SIM_CRASHED || c->host->is_hung;
+    return c->server->state == SIM_CRASHED || c->host->is_hung || c->host->is_deaf;
 }
 
 /* Without its controller, a machine is only noticed by probes, which need the second cable. */
@@ -214,6 +214,12 @@ void whole_forks_check_now(struct whole *whole)
     for (int32_t v = 0; v < whole->profile.vips; v++) {
         if (are_apart(whole, v))
             forks->apart_us[v] = whole->world->now_us;
+        /* Without a disk, a controller sends no release, but lets its lease of a second end. */
+        extend_excuse(whole, EXCEPTION_UNATTENDED,
+                      whole->world->now_us <= forks->apart_us[v] + YIELDS_US &&
+                          (whole->controllers[1].server->disk.is_failing ||
+                           whole->controllers[2].server->disk.is_failing),
+                      YIELDS_US);
         if (!whole_node_holds(&whole->nodes[0], v) || !whole_node_holds(&whole->nodes[1], v))
             continue;
         if (!whole_excuse(whole, EXCEPTION_PAIR_APART,
