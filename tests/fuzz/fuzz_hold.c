@@ -8,6 +8,7 @@
 #include "orchestrator/actor/beat.h"
 #include "orchestrator/actor/lease.h"
 #include "orchestrator/actor/node.h"
+#include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/outbox.h"
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/providers/providers.h"
@@ -101,6 +102,16 @@ void node_answers(struct actor_node *node, uint64_t epoch)
 void node_note_repair(struct actor_node *node, const char *text)
 {
     (void)node, (void)text;
+}
+
+void node_report_news(struct actor_node *unused)
+{
+    (void)unused;
+}
+
+void announce_changed_link(const struct actor_node *unused)
+{
+    (void)unused;
 }
 
 void node_report_up(struct actor_node *unused)
@@ -311,6 +322,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     set_up(data[0]);
     give_lines(data + 1, size - 1);
     leases_close(&world.actor);
+    node_links_close(&world.node);
     free(world.node.held);
     free(world.node.base.text);
     return 0;
