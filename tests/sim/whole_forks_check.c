@@ -275,8 +275,8 @@ static bool only_keeps_database(const struct whole_controller *c)
 /* WAIT-OUT: a stand-in that cannot reach this holder has to wait for the end, and then probes. */
 static bool answers_on_stop_lease(const struct whole_node *node)
 {
-    return (serves_web(node) ||
-            ((node->is_hung || node->whole->is_filtered) && whole_node_holds(node, FORKS_WEB))) &&
+    return (serves_web(node) || ((node->is_hung || node->is_deaf || node->whole->is_filtered) &&
+                                 whole_node_holds(node, FORKS_WEB))) &&
            node->addresses[FORKS_WEB].ends_us - whole_node_uptime_us(node) > SERVES_US / 2;
 }
 
