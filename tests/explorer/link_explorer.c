@@ -86,7 +86,9 @@ static struct beacon beacon_of(int i)
     bool is_deaf =
         c->was_unanswered && world.now_ms - c->view.answered_ms > gateway_gap_max_ms(X_MS);
     if (!c->is_sole)
-        rank = is_deaf ? BEACON_UNABLE : BEACON_WAITING;
+        rank = BEACON_WAITING;
+    if (is_deaf && (!c->is_sole || c->view.is_unproven))
+        rank = BEACON_UNABLE;
     return (struct beacon){1, (uint32_t)i + 1, c->weight, rank};
 }
 

@@ -168,6 +168,16 @@ TEST(a_sole_voter_acts_only_as_the_owner_of_the_link, .rows = COUNT_OF(claims))
     ck_assert_int_eq(world.lead.withdraws, row->withdraws);
 }
 
+TEST(a_sole_voter_without_proof_or_gateway_does_not_hold_the_other_one_back, .rows = 2)
+{
+    struct beacon sent;
+    make_sole_voter(OWN);
+    quorum.machine.core->parting.proof_ms = _i == 0 ? START_MS : 0;
+    run_beats("ggnnnnnnnn");
+    ck_assert(beacon_read(world.beacon, BEACON_SIZE, &sent));
+    ck_assert_int_eq(sent.rank == BEACON_UNABLE, _i == 0);
+}
+
 TEST(a_sole_voter_is_quiet_until_the_other_controller_is_heard, .rows = 2)
 {
     make_sole_voter(OWN);

@@ -93,6 +93,11 @@ static void watch_proof(struct quorum *q)
     view->proof_ms = has_time || view->is_unproven ? PROOF_MS : 0;
 }
 
+static bool needs_gateway(const struct quorum *q)
+{
+    return !is_sole_voter(q) || q->pair.beacons.view.is_unproven;
+}
+
 /* A machine that sends but does not receive can neither keep nor take over. */
 static bool has_lost_gateway(const struct quorum *q)
 {
@@ -163,8 +168,8 @@ static struct beacon own_beacon(const struct quorum *q)
     engine_status(q->engine, &status);
     if (q->is_leading && !is_late(q, &status))
         own.rank = BEACON_QUORUM;
-    else if (q->pair.beacons.gives_way ||
-             (is_sole_voter(q) ? !q->is_storage_ok : !is_able(q, &status) || has_lost_gateway(q)))
+    else if (q->pair.beacons.gives_way || (needs_gateway(q) && has_lost_gateway(q)) ||
+             !(is_sole_voter(q) ? q->is_storage_ok : is_able(q, &status)))
         own.rank = BEACON_UNABLE;
     else if (is_sole_voter(q))
         own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
@@ -273,7 +278,7 @@ static bool is_beacon_due(const struct quorum *q)
     int64_t three_beats_ms = 5 * q->fresh_ms / 6;
     if (is_recent(q, view->received_ms))
         return now_mono_ms() - q->pair.beacons.last_but_one_ms >= three_beats_ms;
-    if (!is_sole_voter(q) || view->is_unproven)
+    if (needs_gateway(q))
         return now_mono_ms() - (has_lost_gateway(q) ? q->pair.probed_ms : view->answered_ms) >=
                q->fresh_ms / 2;
     return now_mono_ms() - q->pair.probed_ms >= three_beats_ms;
