@@ -177,6 +177,9 @@ void node_report_news(struct actor_node *node)
         return; /* It is reported with the first answer. */
     node->told = REACH_UNTOLD;
     node_report_up(node);
+    /* A keeper has to know of a lost carrier also while the node obeys the other controller. */
+    if (node->told == REACH_UNTOLD && node->was_reachable)
+        node_report_reach(node, true, node->reported_text);
 }
 
 /* Why nothing is done there has changed. */

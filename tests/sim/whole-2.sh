@@ -40,8 +40,9 @@ done
 # The leadership changes just when the tie-breaker is set.
 ./whole --servers 2 --scenario forks --seed 62001114 || exit 1
 ./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1
-# A controller stands in on a machine whose probes cannot reach the holder (two seeds); the wait for a proof ends.
-for seed in 2709 5084 7716; do
+# A controller stands in on a machine whose probes cannot reach the holder (two seeds); the wait for a proof ends;
+# an unproven sole voter loses the gateway; a keeper loses its carrier while its node obeys the other one.
+for seed in 2709 5084 7716 7063140 7002996; do
     ./whole --servers 2 --scenario networks --seed $seed || exit 1
 done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
