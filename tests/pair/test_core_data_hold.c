@@ -212,6 +212,17 @@ TEST(a_sole_voter_that_may_have_been_fenced_holds, .rows = COUNT_OF(restarts))
     ck_assert_int_eq(data_hold_applies(b.core, 0), row->is_held);
 }
 
+TEST(so_does_one_that_had_lost_its_own_node_before, .rows = 2)
+{
+    draft.adjust = add_fence;
+    PART(.is_presumed = true);
+    for (int32_t i = 0; i < core_node_count(b.core); i++)
+        bench_reach(&b, core_node(b.core, i)->name, false);
+    PART(.is_presumed = true, .run = 1);
+    report_boot(BOOT + _i);
+    ck_assert_int_eq(data_hold_applies(b.core, 0), _i == 1);
+}
+
 TEST(the_gateway_alone_does_not_finish_a_move_without_a_primary, .rows = 2)
 {
     crash();

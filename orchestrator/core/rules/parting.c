@@ -74,13 +74,23 @@ bool parting_has_time_for_proof(const struct core *core)
     return parting_concerns_data(core);
 }
 
+/* A controller that reaches no node has lost its own one as well. */
+static bool is_blind(const struct core *core)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (node_is_reached(core_node(core, i)))
+            return false;
+    return core->rules >= RULES_PLANNER;
+}
+
 static void begin_hold(struct core *core, enum data_hold hold, bool is_new_run)
 {
     struct parting *p = &core->parting;
+    bool doubts_all = hold == DATA_HOLD_RESTARTED && is_blind(core);
     for (int32_t i = 0; i < core_node_count(core); i++) {
         struct node *node = core_node(core, i);
         if (p->hold == DATA_HOLD_NONE)
-            node->boot_proof = node_is_reached(node) ? BOOT_SAME : BOOT_LOST;
+            node->boot_proof = node_is_reached(node) || doubts_all ? BOOT_SAME : BOOT_LOST;
         if (node->boot_proof == BOOT_SAME && (is_new_run || node->boot == 0))
             node->boot_proof = BOOT_UNSEEN;
     }
@@ -115,7 +125,7 @@ static bool may_have_been_fenced(const struct core *core)
             continue;
         const struct node *node = core_node_of(core, active);
         bool is_doubted = core->parting.hold == DATA_HOLD_NONE
-                              ? node_is_reached(node)
+                              ? node_is_reached(node) || is_blind(core)
                               : node->boot_proof == BOOT_UNSEEN || node->boot_proof == BOOT_CHANGED;
         if (node->fence_timeout_ms > 0 && is_doubted)
             return true;
