@@ -233,7 +233,8 @@ static bool extends_first(const struct pending_order *pending)
 /* Without a carrier, a probe would miss the holder of another history. */
 static bool may_acquire(const struct actor_node *node, const struct pending_order *pending)
 {
-    if (node->actor->probes && node_links_lack_carrier(node, pending->address))
+    bool fears_rival = node->actor->probes || (node->actor->is_keeping && pending->probe);
+    if (fears_rival && node_links_lack_carrier(node, pending->address))
         return false;
     return node->may_acquire && (pending->is_for_any_boot || node_boot_is_logged(node)) &&
            lease_ports_allow(node, pending) && !extends_first(pending);

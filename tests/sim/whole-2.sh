@@ -41,8 +41,9 @@ done
 ./whole --servers 2 --scenario forks --seed 62001114 || exit 1
 ./whole --servers 2 --scenario forks --seeds $((400 / ${SEEDS_DIVISOR:-1})) || exit 1
 # A controller stands in on a machine whose probes cannot reach the holder (two seeds); the wait for a proof ends;
-# an unproven sole voter loses the gateway; a keeper loses its carrier while its node obeys the other one.
-for seed in 2709 5084 7716 7063140 7002996; do
+# an unproven sole voter loses the gateway; a keeper loses its carrier while its node obeys the other one;
+# a keeper probes without a carrier; a winner has only heard beacons; a deaf sole voter is switched off (two seeds).
+for seed in 2709 5084 7716 7063140 7002996 8003293 8012836 8014224 8024859; do
     ./whole --servers 2 --scenario networks --seed $seed || exit 1
 done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1

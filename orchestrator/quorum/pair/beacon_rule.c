@@ -111,8 +111,10 @@ void beacon_note_received(struct beacon_view *view, const struct beacon *own,
         return;
     view->received_ms = now_ms;
     gateway_note_heard(&view->gateway, now_ms);
-    if (other->rank == BEACON_OWNER)
+    if (other->rank == BEACON_OWNER) {
         forget_vacancy(view);
+        view->doubted_ms = now_ms;
+    }
     if (is_own_leader || !outranks(other, own))
         return;
     end_run(view);

@@ -35,7 +35,7 @@ struct beacon_view {
     int64_t since_ms, until_ms; /* the unbroken run of its own beacons; since_ms 0: there is none */
     int64_t answered_ms;        /* the last question that the gateway answered */
     int64_t outranked_ms;       /* 0: not since it has last owned the link */
-    int64_t doubted_ms;         /* when it last was a sole voter on a link that was not vacant */
+    int64_t doubted_ms;         /* when another history last may have held addresses */
     int64_t proof_ms;           /* PROOF_MS if a takeover awaits a proof before it touches data */
     uint32_t vacant_probes;
     bool is_unproven;  /* It is a sole voter that lacks this proof, and so needs answers. */
