@@ -219,7 +219,7 @@ TEST(so_does_one_that_had_lost_its_own_node_before, .rows = 2)
     for (int32_t i = 0; i < core_node_count(b.core); i++)
         bench_reach(&b, core_node(b.core, i)->name, false);
     PART(.is_presumed = true, .run = 1);
-    report_boot(BOOT + _i);
+    report_boot(BOOT + (uint64_t)_i);
     ck_assert_int_eq(data_hold_applies(b.core, 0), _i == 1);
 }
 
