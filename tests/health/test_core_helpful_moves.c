@@ -289,6 +289,16 @@ static uint32_t lapse(bool is_dead)
     return core_vip(b.core, 0)->granted_lease_ms;
 }
 
+TEST(nodes_that_return_together_count_as_one_lapse)
+{
+    begin();
+    core_change_member(b.core, core_member(b.core, ON_N1))->has_lapsed = true;
+    core_change_member(b.core, core_member(b.core, ON_N2))->has_lapsed = true;
+    core_mark_all_stale(b.core);
+    bench_wait(&b, 1);
+    ck_assert_uint_eq(core_service_more(b.core, core_service(b.core, 0))->lapses.count, 1);
+}
+
 TEST(test_rule_44_repeated_lapses_make_the_leases_longer_for_a_while, .rows = 2)
 {
     static const uint32_t factors[] = {1, 1, 4, 8, 8};

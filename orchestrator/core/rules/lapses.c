@@ -24,6 +24,15 @@ static bool was_long_unmeasured(const struct core *core, const struct member *m)
            core->at_ms - m->since_ms >= LONG_MS;
 }
 
+/* One fault of the network can take the addresses from several nodes, which then return together.
+ */
+static bool is_counted(const struct core *core, const struct service *s)
+{
+    enum { TOGETHER_MS = 2000 };
+    return core->rules >= RULES_PLANNER &&
+           budget_used(&core_service_more(core, s)->lapses, core->at_ms, TOGETHER_MS) > 0;
+}
+
 static void count_lapses(struct core *core, struct service *s)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
@@ -33,7 +42,7 @@ static void count_lapses(struct core *core, struct service *s)
             (!has_failed && !node_is_reached(core_node(core, m->node))))
             continue;
         core_change_member(core, m)->has_lapsed = false;
-        if (!has_failed && !was_long_unmeasured(core, m))
+        if (!has_failed && !was_long_unmeasured(core, m) && !is_counted(core, s))
             budget_spend(&core_change_service(core, s)->lapses, core->at_ms);
     }
 }
