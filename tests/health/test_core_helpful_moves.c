@@ -174,6 +174,20 @@ TEST(only_a_written_limit_keeps_a_service_on_a_dead_cable, .rows = 2)
     }
 }
 
+TEST(an_address_that_has_expired_gets_time_to_return)
+{
+    begin_with_page();
+    core_check(b.core, PAGE)->asks_holder = true;
+    bench_reach(&b, "n2", false);
+    bench_reach(&b, "n1", false);
+    fails(PAGE, CAUSE_SILENT);
+    bench_wait(&b, 2 * RETURN_MS);
+    bench_reach(&b, "n1", true);
+    bench_reach(&b, "n2", true);
+    bench_wait(&b, RETURN_MS - 1000);
+    ck_assert(!leaves("n1"));
+}
+
 TEST(a_drain_to_a_node_that_nobody_reaches_is_undone)
 {
     begin_with_page();

@@ -66,6 +66,8 @@ static const struct check *find_failure(const struct core *core, const struct vi
         core_member(core, holder_of(core, vip))->verdict > STATE_WARNING)
         return NULL;
     const struct check *check = find_check(core, vip, SERVING_NO);
+    if (check != NULL && check->asks_holder && !node_is_reached(core_node(core, vip->holder)))
+        return NULL; /* Rule 19 knows when its lease ends. */
     return check != NULL ? check : find_share(core, vip);
 }
 
@@ -121,6 +123,8 @@ static int64_t confirmed_ms(const struct core *core, const struct vip *vip,
                             const struct check *check)
 {
     int64_t changed_ms = later(vip->since_ms, core_member(core, holder_of(core, vip))->since_ms);
+    if (check->asks_holder) /* The address may have expired while its node was out of reach. */
+        changed_ms = later(changed_ms, core_node(core, vip->holder)->reach_since_ms);
     if (is_partial(check) && changed_ms > failed_ms(core, check))
         return changed_ms + SHARE_LINGERS_MS;
     return later(changed_ms + RETURN_MS,
