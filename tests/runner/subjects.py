@@ -61,7 +61,7 @@ SUBJECTS = {
                         "distcheck lab/endings bench-situations"),
     "pair": Subject("consensus/lineage core/*/data core/rules/parting machine/histories "
                     "quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
-                    "lab/pair* *_pair *_pair_*"),
+                    "lab/pair* lab/links* *_pair *_pair_*"),
     "past": Subject("core/ machine/", "past/*"),
     "policy": Subject("config/ machine/policy/ machine/adoption quorum/policy/ ctl/config/ ctl/failures/ simulation/",
                       "lab/policy lab/predictions"),
