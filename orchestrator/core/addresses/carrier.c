@@ -110,8 +110,11 @@ bool carrier_is_awaited(const struct core *core, const struct vip *vip, struct d
     int64_t due_ms = lost_ms + (patience_ms > LOST_MS ? patience_ms : LOST_MS), back_ms = NEVER_MS;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member_more *more = core_member_more(core, core_member(core, i));
-        if (!more->lacks_carrier && more->carrier_ms < back_ms)
-            back_ms = more->carrier_ms;
+        const struct node *node = core_node_of(core, i);
+        int64_t since_ms =
+            more->carrier_ms > node->reach_since_ms ? more->carrier_ms : node->reach_since_ms;
+        if (!more->lacks_carrier && node_is_reached(node) && since_ms < back_ms)
+            back_ms = since_ms;
     }
     if (back_ms != NEVER_MS && back_ms > lost_ms && back_ms + BACK_MS > due_ms)
         due_ms = back_ms + BACK_MS;

@@ -365,6 +365,7 @@ static bool is_unannounced(struct look *l)
             rule_decide(l->d, l->trace, RULE_WAITING, "%s; waiting for it to return", fault);
             return true;
         }
+        l->wish.holds |= carrier_is_missing(l->core, l->s->active) ? HOLD_ANSWER : 0;
         look_want(l, fit_best_announcer(l->core, core_vip(l->core, i)), fault);
         if (l->wish.target == NONE)
             rule_decide(l->d, l->trace, RULE_UNANNOUNCED, "%s, and no other member is ready",

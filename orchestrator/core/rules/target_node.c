@@ -1,5 +1,7 @@
 #include "orchestrator/core/rules/target_node.h"
 
+#include "orchestrator/core/addresses/carrier.h"
+#include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -10,7 +12,13 @@ bool target_node_has_answered(const struct core *core, int32_t member, int32_t l
     const struct node *node = core_node(core, i), *other = core_node(core, lost);
     bool is_leaving = shutdown_drains(core, other);
     int64_t since_ms = is_leaving ? other->leaving_ms : other->reach_since_ms;
-    if (core->rules < RULES_SAFE || (!node_is_unreachable(other) && !is_leaving) ||
+    /* The cable that a node has lost may also be the leader's only one. */
+    int32_t left = dependency_member_on(core, core_member(core, member)->service, lost);
+    bool is_unplugged =
+        !node_is_unreachable(other) && !is_leaving && carrier_is_missing(core, left);
+    if (is_unplugged)
+        since_ms = core_member_more(core, core_member(core, left))->carrier_ms + 1;
+    if (core->rules < RULES_SAFE || (!node_is_unreachable(other) && !is_leaving && !is_unplugged) ||
         node->answered_ms >= since_ms)
         return true;
     if (node->ask_order == 0 || node->asked_ms < since_ms)
