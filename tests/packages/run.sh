@@ -39,7 +39,7 @@ make_base() {
     need debootstrap debootstrap
     [ ! -e "$base/ready" ] || return 0
     rm -rf --one-file-system "$base"
-    debootstrap --variant=minbase "$suite" "$base"
+    bootstrap "$suite" "$base"
     cp -L /etc/resolv.conf "$base/etc/resolv.conf"
     echo force-unsafe-io >"$base/etc/dpkg/dpkg.cfg.d/unsafe-io"
     apt_in "$base" update

@@ -22,7 +22,7 @@ own_buildah() {
 make_base() {
     local container
     container=$(own_buildah from scratch)
-    debootstrap --variant=minbase "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$(own_buildah mount "$container")"
+    bootstrap "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$(own_buildah mount "$container")"
     own_buildah commit --quiet --rm "$container" localhost/base
 }
 

@@ -30,7 +30,7 @@ test_debian() { # SUITE DIR
         echo "needs root and debootstrap"
         return $EXIT_SKIP
     fi
-    debootstrap --variant=minbase "$1" "$2"
+    bootstrap "$1" "$2"
     cp -L /etc/resolv.conf "$2/etc/resolv.conf"
     copy_checkout "$2/ephor"
     # Behind a proxy with its own CA, npm has to trust what it trusts on this machine.
@@ -56,7 +56,7 @@ test_systemd() { # DIR
             return $EXIT_SKIP
         fi
     done
-    debootstrap --variant=minbase --include=linux-image-cloud-amd64,initramfs-tools,systemd-sysv,dbus,iproute2,\
+    bootstrap --include=linux-image-cloud-amd64,initramfs-tools,systemd-sysv,dbus,iproute2,\
 iputils-arping,openssh-server,openssh-client,nginx-light,monitoring-plugins-basic,procps trixie "$1"
     cp -L /etc/resolv.conf "$1/etc/resolv.conf"
     echo 'APT::Get::Assume-Yes "true";' >"$1/etc/apt/apt.conf.d/50yes"

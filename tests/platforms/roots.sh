@@ -8,6 +8,11 @@ copy_checkout() { # DIR
         (cd "$top" && tar -c --null --files-from=- --ignore-failed-read) | tar -x -C "$1"
 }
 
+# debootstrap can leave /proc mounted in its folder. A copy of that folder would then fill the disk.
+bootstrap() { # ARGUMENT...
+    unshare --mount --propagation private debootstrap --variant=minbase "$@"
+}
+
 # COMMAND as root in the installation DIR, with processes and mounts of its own. It shares the
 # network of this machine, from which it installs packages. A chroot would not do: the lab's nodes
 # enter each other's mounts.

@@ -21,7 +21,7 @@ done
 if [ ! -e "$root/installed" ]; then
     rm -rf --one-file-system "$root"
     # shellcheck disable=SC1091
-    debootstrap --variant=minbase "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$root"
+    bootstrap "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$root"
     echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
 fi
 cp -L /etc/resolv.conf "$root/etc/resolv.conf"
