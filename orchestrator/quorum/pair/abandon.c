@@ -8,6 +8,7 @@
 #include "orchestrator/consensus/store/store.h"
 #include "orchestrator/machine/histories.h"
 #include "orchestrator/proto/message_copy.h"
+#include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/members/saved_controllers.h"
 #include "orchestrator/quorum/pair/dropped_file.h"
 #include "orchestrator/quorum/quorum.h"
@@ -19,25 +20,37 @@ enum { WINNER_SILENCE_MS = 4000 }; /* A winner without a leader may yield for 3 
 
 /* ---------------------------------------------------------------- the weight */
 
-/* Returns NULL unless this controller has decided without its partner. */
-static const struct parting *find_own_parting(const struct quorum *q)
+/* The result is empty unless the core knows that this controller decides without its partner. */
+static struct parting find_own_parting(const struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
     bool has_parted =
         core != NULL && core->parting.partner != 0 && core->parting.partner != q->seat;
-    return has_parted ? &core->parting : NULL;
+    return has_parted ? core->parting : (struct parting){.stake = STAKE_NONE};
+}
+
+/* Returns the first entry that the partner may lack, or 0. A takeover commits the entries that were
+ * waiting before the core learns of it. */
+static uint64_t find_alone_index(const struct quorum *q)
+{
+    const Ephor__Membership *m = engine_members(q->engine);
+    if (find_own_parting(q).partner != 0)
+        return find_own_parting(q).index;
+    bool is_sole_voter = m->alone_wall_ms != 0 && cluster_is_alone(q);
+    return is_sole_voter && lineage_newest(m) != NULL ? lineage_newest(m)->first_index : 0;
 }
 
 /* After an accepted loss, this log may serve a primary that the other one has replaced. For that
  * one it is like a promotion. */
-static uint32_t stake_of(const struct parting *parting)
+static uint32_t find_stake(const struct quorum *q)
 {
-    return parting->is_accepted ? STAKE_PROMOTED : parting->stake;
+    const struct parting parting = find_own_parting(q);
+    return parting.is_accepted ? STAKE_PROMOTED : parting.stake;
 }
 
-static bool has_changes(const struct quorum *q, const struct parting *parting)
+static bool has_changes(const struct quorum *q, uint64_t alone_index)
 {
-    return quorum_newest(q)->changed_index >= parting->index;
+    return alone_index != 0 && quorum_newest(q)->changed_index >= alone_index;
 }
 
 /* With equal stakes, the weight prefers the controller that is most likely to serve now. */
@@ -45,16 +58,13 @@ uint32_t takeover_weight(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
     const Ephor__ClusterMember *self = roster_find(m, q->controller);
-    const struct parting *parting = find_own_parting(q);
     if (self == NULL || self->kind != EPHOR__MEMBER_KIND__VOTER)
         return WEIGHT_LEARNER;
     uint32_t weight = lineage_is_stale(m)     ? WEIGHT_STAND_IN
                       : m->alone_wall_ms != 0 ? WEIGHT_SOLE_VOTER
                                               : WEIGHT_VOTER;
-    if (parting != NULL)
-        weight += stake_of(parting) * (uint32_t)WEIGHT_STAKE +
-                  (has_changes(q, parting) ? WEIGHT_CHANGES : 0);
-    return weight;
+    return weight + find_stake(q) * (uint32_t)WEIGHT_STAKE +
+           (has_changes(q, find_alone_index(q)) ? WEIGHT_CHANGES : 0);
 }
 
 static void count_entry(void *data, uint64_t index, uint64_t term, const void *bytes, size_t size)
@@ -146,18 +156,16 @@ static Ephor__DroppedHistory *make_report(struct quorum *q)
  * earlier rules they are not known, and the log is copied in any case. */
 static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
 {
-    const struct parting *parting = find_own_parting(q);
     const struct core *core = quorum_newest(q)->core;
     Ephor__DroppedHistory *report = q->pair.abandoned;
-    bool has_value =
-        parting != NULL && (stake_of(parting) != STAKE_NONE || has_changes(q, parting));
+    report->stake = find_stake(q);
+    report->was_serving = find_own_parting(q).is_serving;
+    report->has_changes = has_changes(q, q->pair.alone_index);
+    bool has_value = report->stake != STAKE_NONE || report->has_changes;
     if (has_value || core == NULL || core->rules < RULES_ALONE)
         dropped_file_name_copy(q->pair.state_dir, copy);
-    if (parting == NULL || (!has_value && report->n_told == 0))
+    if (q->pair.alone_index == 0 || (!has_value && report->n_told == 0))
         return ERR_OK;
-    report->stake = stake_of(parting);
-    report->was_serving = parting->is_serving;
-    report->has_changes = has_changes(q, parting);
     message_set_text(&report->file, copy);
     histories_add(&q->pair.unreported, report);
     return dropped_file_prepare(q->pair.state_dir, q->pair.unreported, e);
@@ -207,11 +215,11 @@ void abandon_work(struct quorum *q)
         await_winner(q, &status);
     if (status.rival_term == 0 || q->pair.rival_term != 0)
         return;
-    const struct parting *parting = find_own_parting(q);
     log_warning("pair", "both controllers went on alone, and the other one wins: this one abandons "
                         "its decisions, which stay in its journal");
     q->pair.rival_term = status.rival_term;
-    q->pair.fork_index = parting != NULL ? parting->index : status.members_index;
+    q->pair.alone_index = find_alone_index(q);
+    q->pair.fork_index = q->pair.alone_index != 0 ? q->pair.alone_index : status.members_index;
     q->pair.keeps_undo = engine_members(q->engine)->uses_beacons;
     q->pair.abandoned = make_report(q);
     engine_journal_read(q->engine, STORE_JOURNAL_MAX, abandon_note_row, q);

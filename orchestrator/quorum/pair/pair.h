@@ -65,6 +65,7 @@ struct pair {
 
     uint64_t unrivalled_term;         /* of a takeover by the tie-breaker */
     uint64_t rival_term, fork_index;  /* of a history that is to be abandoned; 0: there is none */
+    uint64_t alone_index;             /* the same as fork_index, or 0 if it has not decided alone */
     Ephor__DroppedHistory *abandoned; /* the report of that history */
     Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
     bool misses_partner;                 /* It went on alone, and has not been linked since. */
