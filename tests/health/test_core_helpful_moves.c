@@ -174,6 +174,17 @@ TEST(only_a_written_limit_keeps_a_service_on_a_dead_cable, .rows = 2)
     }
 }
 
+TEST(a_dead_cable_is_left_for_a_member_that_could_not_take_over_earlier)
+{
+    begin();
+    core_change_member(b.core, core_member(b.core, ON_N2))->avoid_until_ms = b.at_ms + AVOID_MS;
+    set_carrier(0, false);
+    bench_wait(&b, AVOID_ALONE_MS - 1);
+    ck_assert(!leaves("n1"));
+    bench_wait(&b, 1);
+    ck_assert(leaves("n1"));
+}
+
 TEST(an_address_that_has_expired_gets_time_to_return)
 {
     begin_with_page();

@@ -495,7 +495,7 @@ static bool is_doubtful(const struct core *core, int32_t member)
            (is_last_resort(core, member) || probation_find_failing(core, m->checks) != NONE);
 }
 
-bool fit_is_ready(const struct core *core, int32_t member)
+bool fit_is_prepared(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     char reason[TEXT_SIZE];
@@ -504,8 +504,13 @@ bool fit_is_ready(const struct core *core, int32_t member)
         if (own != NONE && (!core_is_ready(core, own, reason) || is_doubtful(core, own)))
             return false;
     }
-    return core_is_ready(core, member, reason) && !is_doubtful(core, member) &&
-           core_member_more(core, m)->avoid_until_ms <= core->at_ms;
+    return core_is_ready(core, member, reason) && !is_doubtful(core, member);
+}
+
+bool fit_is_ready(const struct core *core, int32_t member)
+{
+    return fit_is_prepared(core, member) &&
+           core_member_more(core, core_member(core, member))->avoid_until_ms <= core->at_ms;
 }
 
 int64_t fit_again_ms(const struct core *core, int32_t service)

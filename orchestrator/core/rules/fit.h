@@ -11,6 +11,7 @@ enum { REMEMBERED_MS = 600000 }; /* A member that has failed is chosen last for 
 /* Does nothing speak against a fit member? One whose node says that it, or what would come along,
  * could not take over, or that could not a moment ago, comes after all others. */
 bool fit_is_ready(const struct core *core, int32_t member);
+bool fit_is_prepared(const struct core *core, int32_t member); /* whatever has failed earlier */
 
 /* Should its checks say whether it works, but do not? It is then fit only by rule 43. */
 bool fit_is_unmeasured(const struct core *core, int32_t member);

@@ -1,6 +1,7 @@
 /* These functions choose among the members that are fit. */
 #include "orchestrator/core/rules/fit.h"
 
+#include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/ledger/causes.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -90,13 +91,14 @@ int32_t fit_best_announcer(const struct core *core, const struct vip *vip)
 {
     int32_t head = dependency_head(core, vip->service);
     int32_t best = fit_best(core, head, dependency_member_on(core, head, vip->holder));
-    const struct member *m =
-        core_member(core, dependency_member_on(core, vip->service, vip->holder));
-    if (best == NONE || best == core_service(core, head)->active || !fit_is_ready(core, best))
+    int32_t holder = dependency_member_on(core, vip->service, vip->holder);
+    if (best == NONE || best == core_service(core, head)->active)
         return NONE;
-    return core_member_more(core, m)->bgp != BGP_OMITTED || fit_left_until_ms(core, best) == 0
-               ? best
-               : NONE;
+    if (carrier_is_missing(core, holder)) /* Another try can make nothing worse. */
+        return fit_is_prepared(core, best) ? best : NONE;
+    bool may_be_filtered = core_member_more(core, core_member(core, holder))->bgp == BGP_OMITTED &&
+                           fit_left_until_ms(core, best) != 0;
+    return fit_is_ready(core, best) && !may_be_filtered ? best : NONE;
 }
 
 int32_t fit_best_allowed(const struct core *core, int32_t service, enum rule cause,
