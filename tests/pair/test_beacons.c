@@ -30,10 +30,11 @@ static void receive(const struct beacon *beacon)
 
 /* Each letter is a beat. The [g]ateway answers or does [n]ot, or the controller hangs (-). With the
  * other letters the gateway answers, and so does the address on this machine ([h]ere) or
- * [e]lsewhere, or a beacon of that rank arrives. 'F' is from the owner of a foreign cluster. */
+ * [e]lsewhere, or a beacon of that rank arrives ([L] clings). 'F' is from the owner of a foreign
+ * cluster. */
 static void run_beats(const char *letters)
 {
-    static const char ranks[] = "UWCOQ";
+    static const char ranks[] = "UWCOQL";
     for (; *letters != '\0'; letters++) {
         Ephor__LinkProbed probed = EPHOR__LINK_PROBED__INIT;
         Ephor__VipAnswer answer =
@@ -73,6 +74,7 @@ static const struct absence {
     {"gggWggggg", .result = BEACON_WAIT},
     {"gggWgggggg", .result = BEACON_TAKE_OVER},
     {"gggUgg", .result = BEACON_TAKE_OVER},
+    {"gggLgg", .result = BEACON_TAKE_OVER},
     {"gggFgg", .result = BEACON_TAKE_OVER},
     {"Qgggggg", .result = BEACON_TAKE_OVER},
     {"WWWWQgggggg", .result = BEACON_STAND_IN},
@@ -146,6 +148,7 @@ static const struct claim {
     {"ggggggnnnnn", true, .acts = true},
     {"gggggg----g", .extends = true},
     {"ggggggC", true, .acts = true, .is_vacant = true},
+    {"ggggLL", true, .acts = true, .is_vacant = true},
     {"ggggC", .withdraws = true},
     {"ggggggO", .withdraws = true},
     {"ggggggQ", .withdraws = true},
@@ -166,6 +169,17 @@ TEST(a_sole_voter_acts_only_as_the_owner_of_the_link, .rows = COUNT_OF(claims))
     ck_assert_int_eq(world.lead.acquire_until_ms > world.now_ms, row->acts);
     ck_assert_int_eq(world.lead.probes, !row->is_vacant);
     ck_assert_int_eq(world.lead.withdraws, row->withdraws);
+}
+
+TEST(a_sole_voter_without_a_disk_leaves_its_leases_to_a_rival_that_has_some, .rows = 4)
+{
+    static const char *const beats[] = {"ggUg", "ggWg", "ggLg", "ggCg"};
+    make_sole_voter(OWN);
+    run_beats("gggggg");
+    quorum.is_storage_ok = false;
+    run_beats(beats[_i]);
+    ck_assert_int_eq(
+        beacon_sole_voter_extends_until_ms(&quorum.pair.beacons.view, X_MS) > world.now_ms, _i < 2);
 }
 
 TEST(a_sole_voter_without_proof_or_gateway_does_not_hold_the_other_one_back, .rows = 2)

@@ -46,5 +46,11 @@ done
 for seed in 2709 5084 7716 7063140 7002996 8003293 8012836 8014224 8024859; do
     ./whole --servers 2 --scenario networks --seed $seed || exit 1
 done
+# Two sole voters lose their disks; a takeover commits a policy, and is dropped at once; a disk fails long before
+# it is written (two seeds); the only other member could not take over half a minute ago; a port is closed
+# between the return of a vote and the mark of the pair.
+for seed in 6058180 9026996 9051964 8025464 8056546 8030914; do
+    ./whole --servers 2 --scenario networks --seed $seed || exit 1
+done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -29,7 +29,7 @@ struct whole_forks {
     int64_t apart_us[2];                 /* when two holders of each address were last allowed */
     int64_t excused_us[EXCEPTION_COUNT]; /* until when each of those that last a while applies */
     int64_t unfit_us[FORKS_MACHINES];    /* when it last had a fault, or lacked the gateway */
-    uint32_t lives;                      /* of both machines, which fence devices change, too */
+    uint32_t strikes;                    /* see count_strikes */
     int64_t served_us;                   /* when s2 last served */
 };
 

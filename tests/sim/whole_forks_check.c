@@ -292,6 +292,16 @@ static void extend_delays(struct whole *whole)
     }
 }
 
+/* These faults strike later than their events: a fence device acts, or a failing disk is written.
+ */
+static uint32_t count_strikes(const struct whole *whole)
+{
+    uint32_t count = 0;
+    for (int32_t n = 0; n < FORKS_MACHINES; n++)
+        count += 2 * whole->nodes[n].life + (whole->controllers[n + 1].server->state == SIM_FAILED);
+    return count;
+}
+
 static void check_served(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
@@ -299,9 +309,9 @@ static void check_served(struct whole *whole)
     extend_delays(whole);
     if (serves_web(&whole->nodes[0]) || serves_web(&whole->nodes[1]))
         forks->served_us = now_us;
-    if (forks->lives != whole->nodes[0].life + whole->nodes[1].life)
+    if (forks->strikes != count_strikes(whole))
         forks->event_us = now_us;
-    forks->lives = whole->nodes[0].life + whole->nodes[1].life;
+    forks->strikes = count_strikes(whole);
     bool is_due = forks->served_us < now_us && now_us > forks->event_us + SERVES_US;
     for (int32_t n = 0; n < FORKS_MACHINES; n++) {
         if (!is_fit(&whole->controllers[n + 1]))

@@ -16,12 +16,17 @@ void beacon_write(const struct beacon *beacon, uint8_t bytes[BEACON_SIZE])
 bool beacon_read(const uint8_t *bytes, size_t size, struct beacon *beacon)
 {
     uint32_t words[3];
-    if (size != BEACON_SIZE || bytes[sizeof(words)] > BEACON_QUORUM)
+    if (size != BEACON_SIZE || bytes[sizeof(words)] > BEACON_CLINGING)
         return false;
     memcpy(words, bytes, sizeof(words));
     *beacon = (struct beacon){ntohl(words[0]), ntohl(words[1]), ntohl(words[2]),
                               (enum beacon_rank)bytes[sizeof(words)]};
     return true;
+}
+
+static bool counts_as_gone(enum beacon_rank rank)
+{
+    return rank == BEACON_UNABLE || rank == BEACON_CLINGING;
 }
 
 static bool has_owned(const struct beacon_view *view, int64_t x_ms)
@@ -74,7 +79,7 @@ static void note_vacancy(struct beacon_view *view, const struct beacon_probe *pr
 void beacon_note_probe(struct beacon_view *view, const struct beacon_probe *probe, int64_t x_ms)
 {
     bool is_sole = probe->sent == BEACON_CLAIMANT || probe->sent == BEACON_OWNER;
-    bool was_heard = probe->gateway_answers && probe->sent != BEACON_UNABLE;
+    bool was_heard = probe->gateway_answers && !counts_as_gone(probe->sent);
     const struct gateway_probe plain = {probe->asked_ms, probe->ended_ms, was_heard,
                                         view->received_ms >= probe->asked_ms};
     if (probe->ended_ms - view->until_ms > gateway_gap_max_ms(x_ms))
@@ -97,7 +102,8 @@ static bool outranks(const struct beacon *other, const struct beacon *own)
     if (other->rank < BEACON_CLAIMANT)
         return false;
     if (other->rank != own->rank)
-        return other->rank > own->rank;
+        return other->rank != BEACON_CLINGING &&
+               (other->rank > own->rank || own->rank == BEACON_CLINGING);
     return other->weight != own->weight ? other->weight > own->weight
                                         : other->controller < own->controller;
 }
@@ -107,10 +113,10 @@ void beacon_note_received(struct beacon_view *view, const struct beacon *own,
 {
     bool is_own_leader = other->rank == BEACON_QUORUM && view->contact_ms != 0 &&
                          now_ms - view->contact_ms <= gateway_gap_max_ms(x_ms);
-    if (other->rank == BEACON_UNABLE)
-        return;
-    view->received_ms = now_ms;
-    gateway_note_heard(&view->gateway, now_ms);
+    if (!counts_as_gone(other->rank)) {
+        view->received_ms = now_ms;
+        gateway_note_heard(&view->gateway, now_ms);
+    }
     if (other->rank == BEACON_OWNER) {
         forget_vacancy(view);
         view->doubted_ms = now_ms;

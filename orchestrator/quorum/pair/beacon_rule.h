@@ -18,6 +18,8 @@ enum beacon_rank {
     BEACON_CLAIMANT, /* a sole voter */
     BEACON_OWNER,    /* a sole voter that owns the link */
     BEACON_QUORUM,   /* a leader that no missing controller could rival */
+    BEACON_CLINGING, /* unable, but a sole voter that still extends leases; it rivals only its like
+                      */
 };
 
 struct beacon {

@@ -19,7 +19,7 @@ static bool is_cut_off(const struct stalemate *s, const struct service *service)
         for (size_t k = 0; k < s->reach->n_unlinked; k++)
             if (strcmp(s->reach->unlinked[k], core_vip(s->core, i)->name) == 0)
                 return true;
-    return s->is_offline || (s->reach != NULL && !s->reach->reachable);
+    return s->is_offline || s->cannot_keep || (s->reach != NULL && !s->reach->reachable);
 }
 
 static bool is_failing(const struct stalemate *s, int32_t member)

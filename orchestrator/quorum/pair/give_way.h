@@ -12,6 +12,7 @@ struct stalemate {
     const Ephor__Reach *reach;         /* of the own node; NULL: It was not reported yet. */
     const Ephor__FailedChecks *failed; /* by this controller's own results; NULL: none */
     bool is_offline;                   /* No canary answers it. */
+    bool cannot_keep;                  /* Its log does not mark the pair for it. */
     bool is_outranked;                 /* The other controller leads alone. */
     bool is_leading;                   /* The verdicts are current. */
     bool reaches_holders;              /* Behind a filter, all checks of the other node fail. */

@@ -135,6 +135,7 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .reach = b->own_reach,
             .failed = find_failed_checks(q),
             .is_offline = q->connectivity.canaries > 0 && q->connectivity.canaries_up == 0,
+            .cannot_keep = roster_voters(m) == 2 && !roster_is_pair_for(m, q->controller),
             .is_outranked = b->view.outranked_ms != 0,
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,
@@ -170,7 +171,10 @@ static struct beacon own_beacon(const struct quorum *q)
         own.rank = BEACON_QUORUM;
     else if (q->pair.beacons.gives_way || (needs_gateway(q) && has_lost_gateway(q)) ||
              !(is_sole_voter(q) ? q->is_storage_ok : is_able(q, &status)))
-        own.rank = BEACON_UNABLE;
+        own.rank = is_sole_voter(q) && now_mono_ms() < beacon_sole_voter_extends_until_ms(
+                                                           &q->pair.beacons.view, x_of(q))
+                       ? BEACON_CLINGING
+                       : BEACON_UNABLE;
     else if (is_sole_voter(q))
         own.rank = now_mono_ms() < pair_beacons_own_until_ms(q) ? BEACON_OWNER : BEACON_CLAIMANT;
     return own;
