@@ -12,6 +12,7 @@ SKIP = re.compile(r"^skipped( in part)?: .*", re.M | re.I)
 # libcheck prints FILE:LINE:F:CASE:TEST:ITERATION: MESSAGE, with E instead of F for a signal, an exit or a timeout.
 CHECK_FAILURE = re.compile(r"^\S+:-?\d+:[FE]:[^:\n]*:\w+:\d+: (.*)", re.M)
 CHECK_DEADLINE = re.compile(r"missed deadline: |Assertion 'wait_until\(|\(after this point\) Test timeout expired")
+REASON = re.compile(r"^ *Failed: (.*)", re.M)  # It comes first, in case a viewer shows only the first lines.
 TAIL_LINES = 30
 
 
@@ -25,7 +26,7 @@ def judge(name: str, status: Status, log: str) -> Result:
     if found := (CRASH if status == Status.LATE else SANITIZER_REPORT).search(log):
         return Result(name, Status.FAILED, found.group(0) + tail)
     if status in (Status.FAILED, Status.LATE):
-        return Result(name, status, (failures[0] if failures else log.rpartition("\n")[2]) + tail)
+        return Result(name, status, (failures or REASON.findall(log) or [log.rpartition("\n")[2]])[0] + tail)
     skips = sorted({found.group(0) for found in SKIP.finditer(log)})
     return Result(name, Status.SKIPPED if skips else status, "; ".join(skips))
 
