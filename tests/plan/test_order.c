@@ -184,6 +184,37 @@ TEST(nothing_moves_when_the_nodes_return_one_after_the_other, .rows = 2)
     ck_assert_int_eq(service(FILES)->active, _i ? FILES_N2 : FILES_N1);
 }
 
+static bool is_stopping_on_n1(int32_t which)
+{
+    struct bench_orders orders = bench_orders(&b);
+    for (const struct order *o = orders.list; o < orders.list + orders.count; o++)
+        if (o->kind == ORDER_STOP && o->node == 0 && o->service == which)
+            return true;
+    return false;
+}
+
+/* The row is the last start that has ended when the node returns. */
+TEST(a_node_that_returns_during_the_move_of_its_group_is_stopped_from_the_top, .rows = 3)
+{
+    static const char *const starts[] = {"start files n2", "start app n2", "start web n2"};
+    char done[LINE_SIZE] = "";
+    stack_open((struct stack){.is_group = true});
+    for (int32_t i = 0; i < SERVICES; i++)
+        service(i)->fencing = FENCING_NONE;
+    bench_reach(&b, "n1", false);
+    for (int i = 0; i < 100 && strstr(done, starts[_i]) == NULL; i++)
+        if (!stack_end_order(done))
+            bench_wait(&b, 500);
+    ck_assert_ptr_nonnull(strstr(done, starts[_i]));
+    bench_reach(&b, "n1", true);
+    do {
+        ck_assert_msg(!is_stopping_on_n1(APP) || strstr(done, "stop web n1") != NULL, "%s", done);
+        ck_assert_msg(!is_stopping_on_n1(FILES) || strstr(done, "stop app n1") != NULL, "%s", done);
+    } while (stack_end_order(done));
+    ck_assert_ptr_nonnull(strstr(done, "stop files n1"));
+    expect_all_on(1);
+}
+
 TEST(a_late_timeout_restarts_no_member_of_a_node_that_has_returned)
 {
     stack_open((struct stack){.is_group = false});

@@ -13,16 +13,27 @@
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/tie_walk.h"
 
+/* A move may have gone on without the stop, while the node was away. */
+static bool is_being_left(const struct core *core, int32_t member)
+{
+    const struct member *m = core_member(core, member);
+    const struct service *s = core_service(core, m->service);
+    if (!ledger_is_moving(s) || !service_has_stop(s))
+        return false;
+    return ledger_progress(s) < GOAL_BETWEEN
+               ? s->active == member
+               : ledger_goal(s).origin == member && ledger_goal(s).member != member &&
+                     core_member_more(core, m)->unconfirmed_stop_ms != 0;
+}
+
 /* A failed stop is no stop, so it holds the instances beneath it. */
 static bool is_in_the_way(const struct core *core, int32_t member, int32_t base)
 {
     const struct member *m = core_member(core, member);
-    const struct service *s = core_service(core, m->service);
-    bool is_being_left =
-        ledger_progress(s) < GOAL_BETWEEN && s->active == member && service_has_stop(s);
     bool is_stuck =
         findings_show_active(core, member) && core_member_more(core, m)->failed_stops > 0;
-    return (instances_is_stray(core, member) || ledger_needs_stop(core, member) || is_being_left) &&
+    return (instances_is_stray(core, member) || ledger_needs_stop(core, member) ||
+            is_being_left(core, member)) &&
            (is_stuck || instances_is_in_hand(core, member)) && m->service != base &&
            tie_walk_find_first(core, m->service, base) != NONE;
 }
