@@ -126,8 +126,10 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
     }
     if (!has_text(content, wish->body)) {
         check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body",
-                         "HTTP %d in %s, but '%.200s' is not in the first %zu bytes of the body",
-                         answer->status, duration, wish->body, content->undecoded_size);
+                         "HTTP %d in %s, but '%.200s' is not in the first %zu bytes of the body%s",
+                         answer->status, duration, wish->body, content->undecoded_size,
+                         answer->status / 100 == 3 ? "; to follow this redirect, set redirects = 10"
+                                                   : "");
         return;
     }
     check_set_result(run, EPHOR__STATE__STATE_OK, NULL, "HTTP %d in %s, %zu%s bytes",

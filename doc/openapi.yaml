@@ -194,13 +194,14 @@ paths:
   /api/v1/availability:
     get:
       tags: [state]
-      summary: Availability of services in a period
+      summary: Availability of services or nodes in a period
       parameters:
         - {name: period, in: query, schema: {type: string, default: 30d}, description: 'A duration such as 30d, or a month such as 2026-11'}
         - {name: from, in: query, schema: {type: string}}
         - {name: to, in: query, schema: {type: string}}
         - {name: service, in: query, schema: {type: string}}
-        - {name: after, in: query, schema: {type: string}, description: 'Only services after this one: the value of "next" in the previous response, if that was not complete'}
+        - {name: kind, in: query, schema: {type: string, enum: [service, node], default: service}, description: 'What to list without a name; sites and hosts are nodes'}
+        - {name: after, in: query, schema: {type: string}, description: 'Only those after this one: the value of "next" in the previous response, if that was not complete'}
       responses:
         '200': {description: 'The availability, relative to the monitored time, and the durations that it is calculated from', content: {application/json: {schema: {type: object, required: [from, to, watched_ms, objects, next, complete], properties: {objects: {type: array, items: {type: object, required: [kind, name, uptime, ok_ms, warning_ms, critical_ms, planned_ms, unknown_ms, not_watched_ms, outages, longest_outage_ms]}}}}}}}
         default: *error
@@ -233,6 +234,15 @@ paths:
       responses:
         '200': {description: 'The message Policy of ephor.proto; beyond 32 MiB, packed and in a Zstandard frame', content: {application/x-protobuf: {}}}
         default: *error
+  /api/v1/config/files:
+    get:
+      tags: [state]
+      summary: The files of the active policy in their binary form, for ephorctl config pull
+      description: Requires the role operate. Local settings are not part of them.
+      security: *needed
+      responses:
+        '200': {description: 'The message StoredFiles of ephor.proto; only with the digest if no controller has stored them', content: {application/x-protobuf: {}}}
+        default: *error
   /api/v1/config/state:
     get:
       tags: [state]
@@ -263,6 +273,7 @@ paths:
                   url: {type: string, description: The active http.url}
                   obstacle: {type: [string, 'null'], description: Why a revocation cannot reach the log now}
                   tokens: &tokens {type: array, items: {$ref: '#/components/schemas/Token'}}
+                  shared: {type: array, description: 'The tokens of other controllers that work here; missing until all controllers share them', items: {type: object, required: [name, tokens], properties: {name: {type: string}, tokens: *tokens}}}
                   controllers: {type: array, items: {type: object, required: [name, connected, reported, complete, tokens], properties: {name: {type: string}, connected: {type: boolean}, reported: {type: boolean}, complete: {type: boolean, description: It has reported all its tokens}, tokens: *tokens}}}
         default: *error
   /api/v1/internals:

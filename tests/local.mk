@@ -37,7 +37,7 @@ if !SANITIZE # it is about what the browser makes of it
 SHIPPED_TESTS += tests/browser/pages.sh
 endif
 
-TESTS += tests/ctl/test_tokens.py
+TESTS += tests/ctl/test_tokens.py tests/config/test_one_configuration.py tests/config/test_web_sites.py
 check_PROGRAMS += made_up_series
 made_up_series_SOURCES = tests/browser/made_up_series.c
 made_up_series_CPPFLAGS = $(AM_CPPFLAGS) $(SQLITE_CFLAGS)

@@ -14,6 +14,7 @@ FAST_UNITS = \
 	test_buf_json \
 	test_callers \
 	test_census \
+	test_shared_texts \
 	test_certificate \
 	test_charset \
 	test_children \
@@ -284,6 +285,7 @@ test_conf_schema_SOURCES = tests/unit/test_conf_schema.c
 test_conf_template_SOURCES = tests/unit/test_conf_template.c
 test_config_texts_SOURCES = tests/unit/test_config_texts.c orchestrator/ctl/config/policy_text.c \
 	orchestrator/ctl/setup/node_edit.c
+test_shared_texts_SOURCES = tests/config/test_shared_texts.c
 test_contacts_SOURCES = tests/unit/test_contacts.c
 test_contract_disk_SOURCES = tests/paxos/test_contract_disk.c tests/paxos/faulty_io.c $(ENGINE_CONTRACT)
 test_contract_etcd_SOURCES = tests/unit/test_contract_etcd.c tests/unit/engine_server.c $(ENGINE_CONTRACT)

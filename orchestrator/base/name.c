@@ -32,3 +32,11 @@ void name_from_text(char *dst, const char *text)
         size--;
     dst[size] = '\0';
 }
+
+void name_from_host(char *dst, const char *host)
+{
+    if (text_is_dotted_name(host) && !text_is_name(host))
+        text_copy(dst, NAME_BYTES + 1, host);
+    else
+        name_from_text(dst, host);
+}

@@ -6,4 +6,7 @@
  * bytes (NAME_SIZE). */
 void name_from_text(char *dst, const char *text);
 
+/* The same for a node or a check, whose name may be a host name or an IPv4 address as it is. */
+void name_from_host(char *dst, const char *host);
+
 #endif

@@ -91,7 +91,8 @@ static bool read_term(const char *text, size_t size, struct selector_term *term)
     text_format(term->name, sizeof(term->name), "%.*s", (int)name_size, text);
     text_format(term->value, sizeof(term->value), "%.*s", (int)value_size,
                 text + size - value_size);
-    return text_is_name(term->name) && (sign == NULL || selector_is_value(term->value));
+    return sign == NULL ? text_is_dotted_name(term->name)
+                        : text_is_name(term->name) && selector_is_value(term->value);
 }
 
 bool selector_read(const char *text, struct selector *selector)

@@ -1,4 +1,5 @@
-/* What objects are meant, by their labels: "os=linux !container". */
+/* What objects are meant, by their labels: "os=linux !container". A word that is no label of any
+ * object can be the name of one; the selector_label_fn decides that. */
 #ifndef BASE_SELECTOR_H
 #define BASE_SELECTOR_H
 
@@ -26,7 +27,9 @@ struct selector { /* all terms must hold; none: "*", all objects */
 /* False if the text is no selector. */
 bool selector_read(const char *text, struct selector *selector);
 
-/* Writes the value of a label, if the object has it. */
+#define SELECTOR_NAMED "=" /* No term can ask for this value. */
+
+/* Writes the value of a label if the object has it, or SELECTOR_NAMED for the object's name. */
 typedef void selector_label_fn(const void *object, const char *name, char value[LABEL_SIZE]);
 
 bool selector_matches(const struct selector *selector, selector_label_fn *find, const void *object);

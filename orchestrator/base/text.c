@@ -362,6 +362,31 @@ bool text_is_name(const char *text)
     return true;
 }
 
+bool text_is_dotted_name(const char *text)
+{
+    size_t size = strlen(text);
+    if (!isalnum((unsigned char)*text) || size > NAME_MAX_BYTES || text[size - 1] == '.' ||
+        strstr(text, "..") != NULL || strspn(text, "0123456789") == size)
+        return false;
+    for (; *text != '\0'; text++)
+        if (!isalnum((unsigned char)*text) && strchr("_-.", *text) == NULL)
+            return false;
+    return true;
+}
+
+bool text_url_host(char *dst, size_t size, const char *url)
+{
+    const char *host = strstr(url, "://");
+    if (host == NULL)
+        return false;
+    host += strlen("://");
+    const char *user_end = memrchr(host, '@', strcspn(host, "/?#"));
+    host = user_end == NULL ? host : user_end + 1;
+    bool is_ipv6 = *host == '[';
+    size_t length = strcspn(host + is_ipv6, is_ipv6 ? "]" : ":/?#");
+    return length > 0 && text_format(dst, size, "%.*s", (int)length, host + is_ipv6);
+}
+
 bool text_starts_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;

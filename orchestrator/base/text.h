@@ -68,6 +68,12 @@ bool text_parse_hex(const char *text, unsigned char *bytes, size_t size);
 /* A project name: [A-Za-z][A-Za-z0-9_-]*, at most 47 bytes (NAME_SIZE - 1 of core/limits.h). */
 bool text_is_name(const char *text);
 
+/* Nodes and checks can be named like hosts: with inner dots, and with a digit first. */
+bool text_is_dotted_name(const char *text);
+
+/* Writes the host of a URL, without brackets. Returns false if there is none, or it is too long. */
+bool text_url_host(char *dst, size_t size, const char *url);
+
 bool text_starts_with(const char *text, const char *prefix);
 
 /* fe80::/10, of which every link has its own; in the shortest form of an address. */

@@ -1,24 +1,30 @@
 /* Loads a configuration, for the supervisor and for "ephorctl config check". The steps are:
  * 1. load.c reads and merges the files, with lex.c and parse.c.
  * 2. validate.c checks each value.
- * 3. template.c and apply.c fill in what is written once for many objects.
+ * 3. template.c, implied.c and apply.c fill in what is written once for many objects, or not at
+ * all.
  * 4. rules*.c and paths.c check the values against each other and against this machine.
  * 5. build*.c builds the policy and the local settings, unless there is an error. */
 #include "orchestrator/config/config.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/expand/implied.h"
 #include "orchestrator/config/expand/profile.h"
 #include "orchestrator/config/expand/template.h"
 #include "orchestrator/config/groups/sites.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/validate.h"
+#include "orchestrator/config/syntax/file_set.h"
 #include "orchestrator/config/syntax/load.h"
 #include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/proto/message_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 int conf_load(const char *path, struct conf **conf, struct conf_report *report)
 {
@@ -39,7 +45,9 @@ static void check_and_build(struct conf *conf, struct conf_issues *issues)
     if (conf->doc.is_partial || !conf_template_link(issues, &conf->doc))
         return;
     conf_label_sites(issues, &conf->doc);
+    conf_imply_settings(&conf->doc);
     conf_apply(issues, &conf->doc);
+    conf_imply_nodes(&conf->doc);
     conf_profile_apply(issues, &conf->doc);
     conf_validate_required(issues, &conf->doc);
     conf_rules(issues, &conf->doc, conf->flags);
@@ -87,6 +95,18 @@ int conf_load_flags(const char *path, unsigned flags, struct conf **conf,
     return load(path, NULL, flags, conf, report);
 }
 
+int conf_load_text(const struct buf *text, struct conf **conf, struct conf_report *report)
+{
+    char path[32];
+    int fd = memfd_create("configuration", MFD_CLOEXEC);
+    bool is_written = fd >= 0 && write(fd, text->data, text->size) == (ssize_t)text->size;
+    text_format(path, sizeof(path), "/proc/self/fd/%d", is_written ? fd : -1);
+    int err = load(path, NULL, CONF_ELSEWHERE, conf, report);
+    if (fd >= 0)
+        close(fd);
+    return err;
+}
+
 int conf_load_part(const char *path, const struct conf_part *part, struct conf **conf,
                    struct conf_report *report)
 {
@@ -101,6 +121,7 @@ void conf_free(struct conf *conf)
     ephor__policy__free_unpacked(conf->settled, NULL);
     ephor__login_setup__free_unpacked(conf->local.login, NULL);
     shared_bytes_drop(conf->packed);
+    free(conf->files.data);
     free(conf);
 }
 
@@ -127,6 +148,8 @@ void conf_settle(struct conf *conf)
 {
     struct arena arena = {NULL};
     Ephor__Policy few = *conf->policy;
+    Ephor__FileSet files = file_set_of(&conf->arena, &conf->doc);
+    conf->files = file_set_compress(&files);
     few.n_services = few.n_members = few.n_checks = few.source.len = 0;
     conf->policy = conf->settled = message_copy(&few);
     PRE(conf->settled != NULL);
@@ -143,6 +166,11 @@ void conf_settle(struct conf *conf)
 const ProtobufCBinaryData *conf_packed(const struct conf *conf)
 {
     return &conf->packed->bytes;
+}
+
+const ProtobufCBinaryData *conf_files(const struct conf *conf)
+{
+    return &conf->files;
 }
 
 const struct shared_bytes *conf_shared(const struct conf *conf)

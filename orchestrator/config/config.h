@@ -142,6 +142,9 @@ enum { CONF_ELSEWHERE = 1 };
 int conf_load_flags(const char *path, unsigned flags, struct conf **conf,
                     struct conf_report *report);
 
+/* Judges a text that includes no files, as CONF_ELSEWHERE does. */
+int conf_load_text(const struct buf *text, struct conf **conf, struct conf_report *report);
+
 /* The usual directory of included files, next to the main file. */
 #define CONF_PARTS_DIR "conf.d"
 
@@ -170,6 +173,9 @@ void conf_share(struct conf *conf, struct shared_bytes *policy);
 /* It stays in use for long: forget all but the packed policy, its nodes, fences and VIPs, and the
  * local half. It cannot be dumped any more. */
 void conf_settle(struct conf *conf);
+
+/* The common part of its files, as StoredFiles has it. It is empty before conf_settle. */
+const ProtobufCBinaryData *conf_files(const struct conf *conf);
 
 const struct conf_local *conf_local(const struct conf *conf);
 

@@ -113,6 +113,8 @@ static void dump_map(struct dump *dump, const struct conf_row *row, const struct
     CONF_EACH_GROUP(entry, map)
     {
         struct conf_scope scope = conf_scope_of(dump->doc, prefix, entry);
+        if (entry->is_standalone && strcmp(row->path, "nodes") == 0)
+            continue;
         open_group(dump, entry->name, entry);
         dump_group(dump, &scope);
         close_group(dump);

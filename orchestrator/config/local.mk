@@ -17,6 +17,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/builder/check_models.c orchestrator/config/builder/check_models.h \
 	orchestrator/config/builder/placement.c orchestrator/config/builder/placement.h \
 	orchestrator/config/expand/apply.c \
+	orchestrator/config/expand/implied.c orchestrator/config/expand/implied.h \
 	orchestrator/config/expand/labels.c orchestrator/config/expand/labels.h \
 	orchestrator/config/expand/model_nodes.c orchestrator/config/expand/model_nodes.h \
 	orchestrator/config/expand/macro.c orchestrator/config/expand/macro.h \
@@ -24,6 +25,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/expand/template.c orchestrator/config/expand/template.h \
 	orchestrator/config/groups/compare.c \
 	orchestrator/config/groups/login.c orchestrator/config/groups/login.h \
+	orchestrator/config/groups/overrides.c orchestrator/config/groups/overrides.h \
 	orchestrator/config/groups/public_page.c \
 	orchestrator/config/groups/quorum_engine.c orchestrator/config/groups/quorum_engine.h \
 	orchestrator/config/groups/receivers.c \
@@ -59,6 +61,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/syntax/issues.c orchestrator/config/syntax/issues.h \
 	orchestrator/config/syntax/lex.c orchestrator/config/syntax/lex.h \
 	orchestrator/config/syntax/load.c orchestrator/config/syntax/load.h \
+	orchestrator/config/syntax/file_set.c orchestrator/config/syntax/file_set.h \
 	orchestrator/config/syntax/parse.c orchestrator/config/syntax/parse.h \
 	orchestrator/config/syntax/token.c orchestrator/config/syntax/token.h \
 	orchestrator/config/syntax/value.c orchestrator/config/syntax/value.h

@@ -61,7 +61,7 @@ enum diff_exit { DIFF_SAME, DIFF_DIFFERS, DIFF_ERROR, DIFF_RESTART };
 
 struct directories { /* those of the configuration, once directories.c has needed them */
     bool is_known;
-    char state[256], cluster[256];
+    char state[256], cluster[256], config[1024];
 };
 
 struct ctl {
@@ -349,6 +349,9 @@ int check_config(const struct ctl *ctl);
 int show_config(const struct ctl *ctl);
 int diff_config(const struct ctl *ctl);
 int apply_config(const struct ctl *ctl);
+int apply_config_on(const struct ctl *ctl, const char *base); /* only if that digest is active */
+int pull_config(const struct ctl *ctl);
+int edit_config(const struct ctl *ctl);
 int show_config_history(const struct ctl *ctl);
 int rollback_config(const struct ctl *ctl);
 int gate_config(const struct ctl *ctl);
@@ -376,6 +379,8 @@ void report_in_force(const struct ctl *ctl, const json_t *answer);
 
 /* ---- the verbs of "cluster"; operands[0] is the verb */
 const char *cluster_dir(const struct ctl *ctl);
+const char *
+ctl_config_path(const struct ctl *ctl);           /* of --config, of the daemon, or the usual one */
 const char *ctl_state_dir(const struct ctl *ctl); /* of the daemon, with its log */
 
 /* A file, or "-" for the standard input, as text on the heap (pki_text_free); NULL: see e. */

@@ -34,11 +34,16 @@ static const struct directories *configured(const struct ctl *ctl)
     struct errbuf e;
     if (found->is_known)
         return found;
-    *found = (struct directories){true, EPHOR_STATEDIR, EPHOR_SYSCONFDIR "/cluster"};
-    json_t *daemon =
-        api_is_remote(ctl->server.address) ? NULL : ctl_ask(ctl, "/api/v1/config", ASK_MS, &e);
+    *found = (struct directories){true, EPHOR_STATEDIR, EPHOR_SYSCONFDIR "/cluster", ""};
+    json_t *daemon = api_is_remote(ctl->server.address) || ctl->config != NULL
+                         ? NULL
+                         : ctl_ask(ctl, "/api/v1/config", ASK_MS, &e);
     const char *path = json_text(daemon, "path");
-    read_config(path[0] == '/' ? path : CONFIG_PATH, found);
+    text_copy(found->config, sizeof(found->config),
+              ctl->config != NULL ? ctl->config
+              : path[0] == '/'    ? path
+                                  : CONFIG_PATH);
+    read_config(found->config, found);
     json_decref(daemon);
     return found;
 }
@@ -51,4 +56,9 @@ const char *ctl_state_dir(const struct ctl *ctl)
 const char *cluster_dir(const struct ctl *ctl)
 {
     return ctl->dir != NULL ? ctl->dir : configured(ctl)->cluster;
+}
+
+const char *ctl_config_path(const struct ctl *ctl)
+{
+    return configured(ctl)->config;
 }

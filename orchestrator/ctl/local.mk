@@ -55,6 +55,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/cluster/cluster.c \
 	orchestrator/ctl/cluster/cluster_renew.c \
 	orchestrator/ctl/cluster/cluster_store.c \
+	orchestrator/ctl/cluster/backup_files.c orchestrator/ctl/cluster/backup_files.h \
 	orchestrator/ctl/cluster/show_cluster.c \
 	orchestrator/ctl/cluster/show_observers.c \
 	orchestrator/ctl/commands/ask_silence.c \
@@ -102,6 +103,9 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config/config.c \
 	orchestrator/ctl/config/active_policy.c \
 	orchestrator/ctl/config/config_diff.c \
+	orchestrator/ctl/config/config_edit.c \
+	orchestrator/ctl/config/applied_files.c orchestrator/ctl/config/applied_files.h \
+	orchestrator/ctl/config/named_files.c orchestrator/ctl/config/named_files.h \
 	orchestrator/ctl/config/config_gate.c \
 	orchestrator/ctl/config/config_show.c \
 	orchestrator/ctl/config/policy_text.c orchestrator/ctl/config/policy_text.h \
@@ -136,6 +140,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/node_inspect.c orchestrator/ctl/setup/node_inspect.h \
 	orchestrator/ctl/setup/listener.c orchestrator/ctl/setup/listener.h \
 	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
+	orchestrator/ctl/setup/host_list.c orchestrator/ctl/setup/host_list.h \
 	orchestrator/ctl/setup/plan.c orchestrator/ctl/setup/plan.h \
 	orchestrator/ctl/setup/plan_text.c \
 	orchestrator/ctl/setup/postgres.h \

@@ -48,9 +48,9 @@ static const struct subcommand subcommands[] = {
      "history [OBJECT] [--since TIME] [-n LINES]",
      "show past states of an object and the actions taken", 0, 1,
      TAKES(HAS(SINCE), HAS(LINES), HAS(WATCH)), show_history},
-    {"availability", HELP_PAST, "show the uptime of services",
-     "availability [SERVICE] [--period 30d|2026-11] [--html | -o csv]",
-     "show the uptime of services in a period", 0, 1,
+    {"availability", HELP_PAST, "show the uptime of services, sites and hosts",
+     "availability [NAME] [--period 30d|2026-11] [--html | -o csv]",
+     "show the uptime of services, web sites and hosts in a period", 0, 1,
      TAKES(HAS(PERIOD), HAS(HTML), HAS(OUTPUT), HAS(WATCH)), show_availability},
     {"simulate", HELP_TRIALS, "show what Ephor would do if something failed",
      "simulate [--fail SERVICE[@NODE]] [--down NODE] [--stuck NODE] [--drain NODE] "
@@ -171,11 +171,11 @@ static const struct subcommand subcommands[] = {
      "[--check PATH|PORT|URL] [--restart COMMAND] [--controller NAME=ADDRESS]... "
      "[--tie-breaker GATEWAY] [--strict] [--reach lan|bgp|balancer|provider|dns] "
      "[--user USER] [--fingerprint SHA256]... [--copy-ephor-node] [--config FILE] "
-     "[--monitor] [--nodes-from FILE] [--mail ADDRESS] [--mail-server URL] "
+     "[--monitor [URL|HOST]...] [--nodes-from FILE] [--mail ADDRESS] [--mail-server URL] "
      "[--send-key] [--send-bundles] [--create-login] [--force] "
      "[--dry-run] [--yes] | FILE",
      "set up this controller with a service or plain monitoring; or join with the bundle FILE", 0,
-     1,
+     OPERANDS_MAX,
      TAKES(HAS(SERVICE), HAS(NODE), HAS(USER), HAS(VIP), HAS(INTERFACE), HAS(CHECK), HAS(RESTART),
            HAS(CONTROLLER), HAS(TIE_BREAKER), HAS(STRICT), HAS(FINGERPRINT), HAS(COPY), HAS(CONFIG),
            HAS(REACH), HAS(STATE_DIR), HAS(MONITOR), HAS(NODES_FROM), HAS(MAIL), HAS(MAIL_SERVER),
@@ -190,9 +190,10 @@ static const struct subcommand subcommands[] = {
      TAKES(HAS(ALL), HAS(USER), HAS(FINGERPRINT), HAS(SEND_KEY), HAS(SCRIPTS), HAS(FORCE),
            HAS(COPY), HAS(CONFIG), HAS(DRY_RUN), HAS(YES), HAS(ENSURE)),
      run_node},
-    {"config", HELP_SETUP, "check, compare, apply or roll back the configuration",
+    {"config", HELP_SETUP, "edit, check, apply or roll back the configuration",
      "config VERB [ARGUMENT]...",
-     "manage the configuration: check, show, diff, apply, history, rollback, gate", 1, 3,
+     "manage the configuration: edit, check, show, diff, apply, pull, history, rollback, gate", 1,
+     3,
      TAKES(HAS(YES), HAS(FORCE), HAS(CONSISTENT), HAS(PROGRAM), HAS(OUTPUT), HAS(FAILURES),
            HAS(NO_FAILURES), HAS(SKIP_CHECKS), HAS(TIME_LIMIT), HAS(EXIT_CODE), HAS(AS),
            HAS(CONFIG), HAS(OVERWRITE)),
@@ -205,8 +206,8 @@ static const struct subcommand subcommands[] = {
      1, 3,
      TAKES(HAS(YES), HAS(REASON), HAS(LINES), HAS(DIR), HAS(STATE_DIR), HAS(OUT), HAS(LEARNER),
            HAS(STRICT), HAS(WITNESS), HAS(OBSERVER), HAS(CA_KEY), HAS(DAYS), HAS(NEW_CA),
-           HAS(DROP_OLD), HAS(ACCEPT_LOSS), HAS(FORCE), HAS(CONSISTENT), HAS(OUTPUT), HAS(WATCH),
-           HAS(ENSURE)),
+           HAS(DROP_OLD), HAS(CONFIG), HAS(ACCEPT_LOSS), HAS(FORCE), HAS(CONSISTENT), HAS(OUTPUT),
+           HAS(WATCH), HAS(ENSURE)),
      run_verb},
     {"disk", HELP_SETUP, "manage shared quorum disks", "disk VERB [ARGUMENT]...",
      "manage shared quorum disks: format, show, free, replace", 1, 5, TAKES(HAS(YES)), run_verb},

@@ -103,12 +103,18 @@ static bool has_meant(const struct machine *machine, const char *name,
     return s != NULL;
 }
 
+static void load_labels(struct label_index *labels, const struct machine *machine)
+{
+    labels_load_policy(labels, &machine->source, machine->policy);
+    labels->ignores_names = machine->core == NULL || machine->core->rules < RULES_NAMES;
+}
+
 static size_t choose(const struct machine *machine, const Ephor__SilenceRequest *asked,
                      const struct selector *selector, char **names)
 {
     struct label_index labels = {.text = NULL};
     size_t count = 0;
-    labels_load_policy(&labels, &machine->source, machine->policy);
+    load_labels(&labels, machine);
     for (uint32_t i = 0; machine->source.len > 0 && i < count_candidates(machine->core); i++) {
         struct candidate c = candidate_at(machine->core, i);
         if (labels_match(&labels, c.kind, c.name, selector) &&
@@ -193,7 +199,7 @@ void label_downtimes_prepare(struct label_change *change, const struct machine *
     }
     if (change->count == 0)
         return;
-    labels_load_policy(&change->before, &machine->source, machine->policy);
+    load_labels(&change->before, machine);
     change->is_new = calloc(count_candidates(next) + 1, sizeof(bool));
     PRE(change->is_new != NULL);
     for (uint32_t i = 0; i < count_candidates(next); i++) {
@@ -260,7 +266,7 @@ void label_downtimes_follow(struct label_change *change, struct machine *machine
 {
     if (change->count == 0)
         return;
-    labels_load_policy(&change->after, &machine->source, machine->policy);
+    load_labels(&change->after, machine);
     /* A policy of the first releases has no labels, so "!db" would match everything. */
     for (uint32_t i = 0; machine->source.len > 0 && i < count_candidates(machine->core); i++)
         follow_one(change, machine, i, effects);

@@ -71,6 +71,8 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/roll_requests.c orchestrator/machine/roll_requests.h \
 	orchestrator/machine/roll_state.c orchestrator/machine/roll_state.h \
 	orchestrator/machine/access/revocations.c orchestrator/machine/access/revocations.h \
+	orchestrator/machine/access/token_lists.c orchestrator/machine/access/token_lists.h \
+	orchestrator/machine/stored_files.c orchestrator/machine/stored_files.h \
 	orchestrator/machine/spent_tickets.c orchestrator/machine/spent_tickets.h \
 	orchestrator/machine/incident_lines.c orchestrator/machine/incident_lines.h \
 	orchestrator/machine/timeline.c orchestrator/machine/timeline.h \

@@ -42,6 +42,8 @@ void machine_close(struct machine *machine)
     timeline_close(&machine->timeline);
     moves_close(&machine->moves);
     revocations_close(&machine->revocations);
+    token_lists_close(&machine->token_lists);
+    stored_files_close(&machine->files);
     login_results_close(&machine->logins);
     former_definitions_close(&machine->former_definitions);
     ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
@@ -242,6 +244,31 @@ static void apply_revocation(struct revocations *set, const Ephor__Revocation *f
                     fact->name[0] == '\0' ? "" : ", including one of ", fact->name);
 }
 
+/* These facts say who may get in, and what there is to edit. No decision depends on them. */
+static bool is_for_people(const struct core *core, const Ephor__Fact *fact)
+{
+    return (fact->body_case == EPHOR__FACT__BODY_LOGOUT && core->rules >= RULES_TICKETS) ||
+           (fact->body_case == EPHOR__FACT__BODY_REVOCATION && core->rules >= RULES_REVOCATIONS) ||
+           (fact->body_case == EPHOR__FACT__BODY_TOKEN_LIST &&
+            core->rules >= RULES_SHARED_TOKENS) ||
+           (fact->body_case == EPHOR__FACT__BODY_STORED_FILES && core->rules >= RULES_FILES);
+}
+
+static void store_for_people(struct machine *machine, const Ephor__Fact *fact,
+                             struct effects *effects)
+{
+    if (fact->body_case == EPHOR__FACT__BODY_LOGOUT) {
+        spent_tickets_add(&machine->spent_tickets, fact->logout->ticket);
+        journal_reply(effects, true, "logged out");
+    } else if (fact->body_case == EPHOR__FACT__BODY_REVOCATION) {
+        apply_revocation(&machine->revocations, fact->revocation, effects);
+    } else if (fact->body_case == EPHOR__FACT__BODY_TOKEN_LIST) {
+        token_lists_store(&machine->token_lists, fact->token_list);
+    } else {
+        stored_files_add(&machine->files, &machine->history, fact->stored_files);
+    }
+}
+
 static bool has_verb(const Ephor__Fact *message, Ephor__Verb verb)
 {
     return message->body_case == EPHOR__FACT__BODY_REQUEST && message->request->verb == verb;
@@ -302,13 +329,8 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
                (message->body_case == EPHOR__FACT__BODY_ANNOUNCE &&
                 machine->core->rules >= RULES_SAFE)) {
         change_silence(machine, message, effects);
-    } else if (message->body_case == EPHOR__FACT__BODY_LOGOUT &&
-               machine->core->rules >= RULES_TICKETS) {
-        spent_tickets_add(&machine->spent_tickets, message->logout->ticket);
-        journal_reply(effects, true, "logged out");
-    } else if (message->body_case == EPHOR__FACT__BODY_REVOCATION &&
-               machine->core->rules >= RULES_REVOCATIONS) {
-        apply_revocation(&machine->revocations, message->revocation, effects);
+    } else if (is_for_people(machine->core, message)) {
+        store_for_people(machine, message, effects);
     } else if (message->body_case == EPHOR__FACT__BODY_REPAIR &&
                machine->core->rules >= RULES_ALONE) {
         repair_facts_apply(machine->core, message->repair, effects);

@@ -7,6 +7,7 @@
 #include "orchestrator/base/err.h"
 #include "orchestrator/core/core.h"
 #include "orchestrator/machine/access/revocations.h"
+#include "orchestrator/machine/access/token_lists.h"
 #include "orchestrator/machine/announcements.h"
 #include "orchestrator/machine/discovery/source_states.h"
 #include "orchestrator/machine/former_definitions.h"
@@ -21,6 +22,7 @@
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
 #include "orchestrator/machine/spent_tickets.h"
+#include "orchestrator/machine/stored_files.h"
 #include "orchestrator/machine/timeline.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/proto/shared_bytes.h"
@@ -71,6 +73,8 @@ struct machine {
     struct announcements announcements;
     struct spent_tickets spent_tickets;
     struct revocations revocations;
+    struct token_lists token_lists;
+    struct stored_files files;
     struct timeline timeline;
     struct moves moves;
     Ephor__DroppedHistories *dropped; /* NULL: There are none. See histories.h for these two. */

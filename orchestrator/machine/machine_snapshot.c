@@ -95,6 +95,10 @@ static uint8_t *pack_snapshot(const struct machine *machine, const ProtobufCBina
         snapshot.n_spent_tickets = machine->spent_tickets.count;
         snapshot.revoked_tokens = machine->revocations.keys;
         snapshot.n_revoked_tokens = machine->revocations.count;
+        snapshot.token_lists = (Ephor__TokenList **)(uintptr_t)machine->token_lists.lists;
+        snapshot.n_token_lists = machine->token_lists.count;
+        snapshot.stored_files = (Ephor__StoredFiles **)(uintptr_t)machine->files.list;
+        snapshot.n_stored_files = machine->files.count;
         is_whole = notifications_to_snapshot(&machine->notifications, &snapshot) &&
                    add_recent_past(machine, &snapshot) &&
                    former_definitions_to_snapshot(machine, &snapshot);
@@ -201,6 +205,8 @@ static int restore(struct machine *machine, const Ephor__Snapshot *snapshot, str
         spent_tickets_add(&machine->spent_tickets, snapshot->spent_tickets[i]);
     revocations_close(&machine->revocations);
     revocations_add(&machine->revocations, snapshot->revoked_tokens, snapshot->n_revoked_tokens);
+    token_lists_restore(&machine->token_lists, snapshot);
+    stored_files_restore(&machine->files, snapshot);
     timeline_restore(machine, snapshot->timeline);
     ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
     machine->dropped = snapshot->dropped == NULL ? NULL : message_copy(snapshot->dropped);

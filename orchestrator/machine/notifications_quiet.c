@@ -20,6 +20,7 @@
 #include "orchestrator/core/verdicts/survey.h"
 #include "orchestrator/core/verdicts/verdict.h"
 #include "orchestrator/diagnosis/diagnose.h"
+#include "orchestrator/machine/stored_files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -151,7 +152,7 @@ enum state object_state(const struct core *core, const struct object *object)
     char trouble[LINE_SIZE];
     if (object->seat > 0)
         return core_controller_is_well(core, object->seat, trouble) &&
-                       !core_file_differs(core, object->seat) &&
+                       (core->rules >= RULES_FILES || !core_file_differs(core, object->seat)) &&
                        core->controllers[object->seat - 1].frozen[0] == '\0'
                    ? STATE_OK
                    : STATE_WARNING;

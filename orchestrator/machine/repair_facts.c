@@ -36,8 +36,8 @@ void repair_facts_apply(struct core *core, const Ephor__Repair *r, struct effect
     char object[ID_SIZE], text[TEXT_SIZE], when[40], times[40] = "";
     bool is_vip = r->vip[0] != '\0';
     bool is_by_node = r->restored[0] != '\0';
-    if ((!is_by_node && !text_is_name(is_vip ? r->vip : r->service)) || !text_is_name(r->node) ||
-        r->n_wall_ms == 0) {
+    if ((!is_by_node && !text_is_name(is_vip ? r->vip : r->service)) ||
+        !text_is_dotted_name(r->node) || r->n_wall_ms == 0) {
         journal_add(effects, SEVERITY_WARNING, EVENT_REFUSED, "log",
                     "the record of a repair is damaged");
         return;

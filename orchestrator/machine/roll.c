@@ -299,7 +299,7 @@ static bool is_time(int64_t ms)
 
 static bool is_node_valid(const Ephor__RollNode *node)
 {
-    return text_is_name(node->name) && (uint32_t)node->phase <= ROLL_PHASE(SKIPPED) &&
+    return text_is_dotted_name(node->name) && (uint32_t)node->phase <= ROLL_PHASE(SKIPPED) &&
            (uint32_t)node->result <= ROLL_RESULT(REBOOTED) && is_time(node->since_ms) &&
            is_time(node->began_ms) && is_time(node->healthy_ms) && node->took_ms >= -TIME_MAX_MS &&
            node->took_ms <= TIME_MAX_MS;

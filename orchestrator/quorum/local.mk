@@ -21,6 +21,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/members/certificate.c orchestrator/quorum/members/certificate.h \
 	orchestrator/quorum/members/cluster.c orchestrator/quorum/members/cluster.h \
 	orchestrator/quorum/members/tokens.c orchestrator/quorum/members/tokens.h \
+	orchestrator/quorum/members/token_sharing.c orchestrator/quorum/members/token_sharing.h \
 	orchestrator/quorum/members/self_test.c orchestrator/quorum/members/self_test.h \
 	orchestrator/quorum/members/votes.c orchestrator/quorum/members/votes.h \
 	orchestrator/quorum/pair/resignation.c orchestrator/quorum/pair/resignation.h \
@@ -70,6 +71,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/peers/retired.c orchestrator/quorum/peers/retired.h \
 	orchestrator/quorum/policy/forwarded_policy.c orchestrator/quorum/policy/forwarded_policy.h \
 	orchestrator/quorum/policy/file_base.c orchestrator/quorum/policy/file_base.h \
+	orchestrator/quorum/policy/file_sharing.c orchestrator/quorum/policy/file_sharing.h \
 	orchestrator/quorum/policy/file_survey.c orchestrator/quorum/policy/file_survey.h \
 	orchestrator/quorum/policy/undone_changes.c orchestrator/quorum/policy/undone_changes.h \
 	orchestrator/quorum/policy/login_tests.c orchestrator/quorum/policy/login_tests.h \

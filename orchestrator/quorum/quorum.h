@@ -23,6 +23,7 @@
 #include "orchestrator/quorum/members/presence.h"
 #include "orchestrator/quorum/members/registry_work.h"
 #include "orchestrator/quorum/members/self_test.h"
+#include "orchestrator/quorum/members/token_sharing.h"
 #include "orchestrator/quorum/members/tokens.h"
 #include "orchestrator/quorum/mesh/mesh.h"
 #include "orchestrator/quorum/orderly_stop.h"
@@ -30,6 +31,7 @@
 #include "orchestrator/quorum/pair/repairs.h"
 #include "orchestrator/quorum/peers/retired.h"
 #include "orchestrator/quorum/policy/file_base.h"
+#include "orchestrator/quorum/policy/file_sharing.h"
 #include "orchestrator/quorum/policy/file_survey.h"
 #include "orchestrator/quorum/policy/login_tests.h"
 #include "orchestrator/quorum/policy/policy_proposals.h"
@@ -118,6 +120,8 @@ struct quorum {
     struct certificate certificate;
     struct self_tests self_tests;
     struct quorum_tokens tokens;
+    struct token_sharing token_sharing;
+    struct file_sharing file_sharing;
     Ephor__Membership *contacts; /* whom to reach before the log tells */
     size_t linked_count;         /* of the members that the mesh has */
     uint64_t removal_index;      /* the entry of the last removal is not behind this one */

@@ -98,7 +98,7 @@ static bool are_names(const json_t *array, size_t max)
 {
     for (size_t i = 0; i < json_array_size(array); i++) {
         const char *name = json_string_value(json_array_get(array, i));
-        if (name == NULL || !text_is_name(name))
+        if (name == NULL || !text_is_dotted_name(name))
             return false;
     }
     return json_array_size(array) > 0 && json_array_size(array) <= max;

@@ -227,6 +227,7 @@ libstatus_a_SOURCES = \
 	orchestrator/status/pages/page_request.c orchestrator/status/pages/page_request.h \
 	orchestrator/status/pages/page_search.c \
 	orchestrator/status/pages/page_service.c \
+	orchestrator/status/pages/page_monitored.c \
 	orchestrator/status/pages/page_tables.c \
 	orchestrator/status/pages/page_settings.c \
 	orchestrator/status/pages/page_vip.c \

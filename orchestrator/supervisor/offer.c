@@ -13,7 +13,7 @@
 #include <string.h>
 
 enum { COMPARE_MS = 60000, COMPARE_SHARE = 100 }; /* a large file takes 1 % of the time at most */
-/* Operators copy the file to the other controllers just before or after they apply it. */
+/* A file often changes on all controllers just before or after it is applied on one. */
 enum { COMPARE_SOON_MS = 5000 };
 
 void offer_digest(const struct conf *conf, char digest[DIGEST_SIZE])
@@ -30,6 +30,7 @@ void offer_send(struct supervisor *s, const struct conf *conf, bool asked,
     if (conf_shared(conf)->fd < 0)
         offer.policy = *conf_packed(conf);
     offer.digest = digest;
+    offer.files = *conf_files(conf); /* The file of a trial is not settled, and has none. */
     offer.asked = asked || s->is_reload_open; /* who was asked first may have ended since */
     offer.is_tested = s->are_logins_tested;
     offer.author = (char *)(uintptr_t)"configuration file";

@@ -6,6 +6,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/credentials.h"
 #include "orchestrator/machine/access/revocations.h"
+#include "orchestrator/machine/access/token_lists.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/supervisor/file_stamp.h"
 #include "orchestrator/sys/ticket.h"
@@ -23,6 +24,7 @@ static void add_token(Ephor__HttpAccess *http, const struct token *from, bool is
     to->name = strdup(from->name);
     to->role = from->role;
     to->revoked = is_revoked;
+    to->shared = from->is_shared;
     to->until_wall_s = from->until_wall_s;
     to->hash.data = malloc(TOKEN_HASH_SIZE);
     to->hash.len = TOKEN_HASH_SIZE;
@@ -46,6 +48,12 @@ static void add_tokens(const char *state_dir, const struct token *tokens, size_t
     struct errbuf e;
     if (revocations_load(&revoked, state_dir, &e) != ERR_OK)
         log_error("tokens", "%s", e.text);
+    uint64_t *marked = calloc(count + 1, sizeof(*marked));
+    PRE(marked != NULL);
+    for (size_t i = 0; i < count; i++) /* A mark here also counts for another controller's line. */
+        marked[i] = tokens[i].is_revoked ? token_key(&tokens[i]) : 0;
+    revocations_add(&revoked, marked, count);
+    free(marked);
     for (size_t i = 0; i < count; i++)
         add_token(http, &tokens[i],
                   tokens[i].is_revoked || revocations_have(&revoked, token_key(&tokens[i])));
@@ -63,20 +71,44 @@ static void describe_file(const char *path, Ephor__HttpAccess *http)
     http->tokens_stamp = file_stamp_add(0, path);
 }
 
+/* Returns the number of tokens, which is at most TOKENS_MAX. */
+static size_t read_shared(const char *state_dir, struct token *tokens)
+{
+    static const struct file_kind kind = {.size_max = TOKENS_MAX * TOKEN_LINE_SIZE,
+                                          .flags =
+                                              FILE_NO_LINK | FILE_OPTIONAL | FILE_MAY_BE_EMPTY};
+    char path[PATH_MAX];
+    struct buf text;
+    struct errbuf e;
+    size_t count = 0;
+    text_format(path, sizeof(path), "%s/" SHARED_TOKENS_FILE, state_dir);
+    if (file_read(path, &kind, &text, &e) != ERR_OK)
+        log_error("tokens", "%s", e.text);
+    for (const char *line = buf_string(&text); *line != '\0' && count < TOKENS_MAX;) {
+        if (token_read_line(line, &tokens[count], &e) == ERR_OK)
+            tokens[count++].is_shared = true;
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+    file_close(&text);
+    return count;
+}
+
 Ephor__HttpAccess *secrets_read_tokens(const struct conf_local *local, size_t *total)
 {
     const char *path = local->tokens_path;
     Ephor__HttpAccess *http = calloc(1, sizeof(*http));
-    PRE(http != NULL);
+    struct token *tokens = malloc(sizeof(*tokens) * 3 * TOKENS_MAX); /* own, marked and shared */
+    size_t count = 0;
+    PRE(http != NULL && tokens != NULL);
     ephor__http_access__init(http);
-    if (path[0] == '\0')
-        return http;
-    describe_file(path, http);
-    struct token *tokens = malloc(sizeof(*tokens) * 2 * TOKENS_MAX);
-    PRE(tokens != NULL);
-    char *text = secrets_read_text("http.tokens_file", &conf_file_tokens, path, total);
-    size_t count = conf_parse_tokens(path, text, tokens, log_flaw, NULL);
-    secrets_wipe_text(text);
+    if (path[0] != '\0') {
+        describe_file(path, http);
+        char *text = secrets_read_text("http.tokens_file", &conf_file_tokens, path, total);
+        count = conf_parse_tokens(path, text, tokens, log_flaw, NULL);
+        secrets_wipe_text(text);
+    }
+    count += read_shared(local->state_dir, tokens + count);
     http->tokens = calloc(count + 1, sizeof(http->tokens[0]));
     PRE(http->tokens != NULL);
     add_tokens(local->state_dir, tokens, count, http);

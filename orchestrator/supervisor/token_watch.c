@@ -1,9 +1,10 @@
-/* The processes get the tokens again when their file or the list of revoked ones changes. A reload
- * would also apply the configuration file, which may be unfinished or outdated. */
+/* The processes get the tokens again when their file, the shared or the revoked ones change. A
+ * reload would also apply the configuration file, which may be unfinished or outdated. */
 #include "orchestrator/supervisor/supervisor.h"
 
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/access/revocations.h"
+#include "orchestrator/machine/access/token_lists.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/supervisor/file_stamp.h"
 
@@ -12,11 +13,11 @@
 void token_watch_reset(struct supervisor *s)
 {
     const struct conf_local *local = conf_local(s->conf);
-    char path[PATH_MAX];
-    text_format(path, sizeof(path), "%s/" REVOCATIONS_FILE, local->state_dir);
-    s->token_stamp = local->tokens_path[0] == '\0'
-                         ? 0
-                         : file_stamp_add(file_stamp_add(0, local->tokens_path), path);
+    char revoked[PATH_MAX], shared[PATH_MAX];
+    text_format(revoked, sizeof(revoked), "%s/" REVOCATIONS_FILE, local->state_dir);
+    text_format(shared, sizeof(shared), "%s/" SHARED_TOKENS_FILE, local->state_dir);
+    s->token_stamp =
+        file_stamp_add(file_stamp_add(file_stamp_add(0, local->tokens_path), revoked), shared);
 }
 
 void token_watch_compare(struct supervisor *s)

@@ -23,7 +23,8 @@ void callers_take_tokens(struct callers *callers, const Ephor__HttpAccess *http)
             continue;
         *to = (struct token){.role = (enum token_role)from->role,
                              .until_wall_s = from->until_wall_s,
-                             .is_revoked = from->revoked};
+                             .is_revoked = from->revoked,
+                             .is_shared = from->shared};
         text_copy(to->name, sizeof(to->name), from->name);
         memcpy(to->hash, from->hash.data, TOKEN_HASH_SIZE);
         callers->token_count++;

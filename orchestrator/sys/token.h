@@ -27,6 +27,7 @@ struct token {
     uint8_t hash[TOKEN_HASH_SIZE];
     int64_t until_wall_s; /* it holds before this moment; 0: for ever */
     bool is_revoked;
+    bool is_shared; /* It is in the file of another controller. */
 };
 
 struct token_texts {

@@ -296,10 +296,11 @@ int controller_visit(struct visit visit)
 static void write_files(struct conf_test *t, const char *conf)
 {
     char name[64], text[4 * TOKEN_LINE_SIZE] = "", line[TOKEN_LINE_SIZE];
-    const struct token tokens[] = {{"read", TOKEN_READ, {0}, 0, false},
-                                   {"operate", TOKEN_OPERATE, {0}, 0, false},
-                                   {"admin", TOKEN_ADMIN, {0}, 0, false},
-                                   {"dated", TOKEN_ADMIN, {0}, BEGIN_S + ONE_DAY_MS / 1000, false}};
+    const struct token tokens[] = {
+        {"read", TOKEN_READ, {0}, 0, false, false},
+        {"operate", TOKEN_OPERATE, {0}, 0, false, false},
+        {"admin", TOKEN_ADMIN, {0}, 0, false, false},
+        {"dated", TOKEN_ADMIN, {0}, BEGIN_S + ONE_DAY_MS / 1000, false, false}};
     for (int i = 0; i < COUNT_OF(tokens); i++) {
         struct token token = tokens[i];
         token_hash(token.name, token.hash);

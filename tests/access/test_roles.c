@@ -13,6 +13,7 @@ static const struct guarded {
 } guarded[] = {
     {"GET /api/v1/simulate", TOKEN_READ, NULL},
     {"GET /api/v1/config/policy", TOKEN_OPERATE, NULL},
+    {"GET /api/v1/config/files", TOKEN_OPERATE, NULL},
     {"GET /api/v1/config/state", TOKEN_OPERATE, NULL},
     {"GET /api/v1/tokens", TOKEN_ADMIN, NULL},
     {"GET /actions/x", TOKEN_OPERATE, NULL},

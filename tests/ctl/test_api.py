@@ -355,7 +355,7 @@ def answers_are_as_documented(daemon):
                          if p["in"] == "query" and "example" in p)
         url = path.format(**examples) + ("?" + query if query else "")
         role = "admin" if item["get"]["tags"] == ["admin"] else "operate"
-        is_binary = path in ("/api/v1/config/policy", "/api/v1/config/state")
+        is_binary = path in ("/api/v1/config/policy", "/api/v1/config/files", "/api/v1/config/state")
         status, headers, text = daemon.request(url, **daemon.bearer(role)) if not is_binary else (200, {}, "")
         claim(str(status) == "200", f"{url} gives {status}, in place of what doc/openapi.yaml says: {text[:300]}")
         for kind, content in item["get"]["responses"]["200"].get("content", {}).items():

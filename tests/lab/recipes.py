@@ -157,8 +157,8 @@ def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     done = run_on(lab, c1, *confirmed)
     claim(done.returncode == 0 and all(f"from c{n}: ok" in done.stdout for n in (1, 2, 3)), f"{done}")
 
-    wait_for("c2 is advised to update its file", lambda: "c2: its file is outdated" in problems_of(c2))
-    claim("systemctl reload ephor" in problems_of(c2), "the advice omits the reload")
+    wait_for("c2 is advised to update its file", lambda: "config pull" in c2.ctl("cluster", "status").stdout)
+    claim("c2: its file" not in problems_of(c2), "an outdated file is a problem")
     for command in (("status",), ("cluster", "status"), ("config", "history")):
         claim("config apply" not in c2.ctl(*command).stdout, f"{command} advises to undo the change")
     done = run_on(lab, c2, "node", "add", "n1", "--yes")
@@ -168,7 +168,7 @@ def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     own = read(os.path.join(c2.home, "ephor.conf"))
     write(os.path.join(c2.home, "ephor.conf"), shown + own[own.index("local : {"):own.index("nodes : {")])
     claim("unchanged" in c2.ctl("config", "apply").stdout, "what config show printed is another policy")
-    wait_for("the file of c2 is current", lambda: "c2:" not in problems_of(c1))
+    wait_for("the file of c2 is current", lambda: not c2.cluster()["file_differs"])
 
     lab.edit(tuple(read(lab.path(node, "host_key.pub")).split()[1] for node in ("n3", "n1")))
     done = run_on(lab, c1, "node", "add", "n3", "--yes")

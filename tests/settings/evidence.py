@@ -3,7 +3,7 @@
 In values, @PORT@ is the port of the check's server, @NAME@ its name and @DIR@ the folder of the test. Keys that begin
 with an underscore are for the test: _certificate, _delay, _document and _reticent describe the server. A _resting
 check never runs, an _unlisted one is not listed by its node, an _unanswered one may hang, and _page reads its page."""
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from servers import DATAGRAMS, STREAMS
 
@@ -245,6 +245,12 @@ EFFECTS = [
     Effect("value", "count", "^ok .*'5'"),
     Effect("lag_max", 7, "lag=0;;7", given={"value": "count"}),
 ]
+
+# An override has the effect of the setting that it replaces.
+OVERRIDDEN = [replace(effect, setting=f"overrides[].{effect.setting}", given={**effect.given, "overrides[].select": ["*"]})
+              for effect in EFFECTS if not effect.needs and effect.setting in (
+                  "warning", "critical", "swap_warning", "swap_critical", "inodes_warning", "inodes_critical", "slow",
+                  "exclude", "items")]
 
 # Other settings cancel the effect of the first one: types, settings, and a word of the remedy.
 CANCELLED = [

@@ -10,7 +10,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from evidence import CANCELLED, EFFECTS, HTTPS, MINIMAL, MORE_RUNS, SQL, STARTING_WITH_TLS, USER  # noqa: E402
+from evidence import CANCELLED, EFFECTS, HTTPS, MINIMAL, MORE_RUNS, SQL, STARTING_WITH_TLS, USER, OVERRIDDEN  # noqa: E402
 from harness import claim, run_cases, wait_for  # noqa: E402
 from scene import Check, Scene  # noqa: E402
 
@@ -21,11 +21,12 @@ def read_schema():
     rows = dict(re.findall(r"^checks\.\*\.(\S+)\n(.*)", text, re.M))
     types = re.findall(r'"(\w+)"', rows.pop("type").split(";")[0])
     return types, {name: re.findall(r'"(\w+)"', rows[name.split("[")[0]].partition("checks of type")[2]) or types
-                   for name in rows}
+                   for name in rows if not name.startswith("overrides")}
 
 
 TYPES, SETTINGS = read_schema()
-PAIRS = [(kind, effect) for effect in EFFECTS for kind in SETTINGS[effect.setting]
+PAIRS = [(kind, effect) for effect in EFFECTS + OVERRIDDEN
+         for kind in SETTINGS[effect.setting.removeprefix("overrides[].")]
          if not effect.types or (kind in effect.types.split()) != effect.types.startswith("not ")]
 SAMPLES = {effect.setting: effect.value for effect in EFFECTS}
 

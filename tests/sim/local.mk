@@ -64,7 +64,7 @@ WHOLE_PRODUCT = \
 	orchestrator/quorum/pair/pair_fence.c \
 	orchestrator/quorum/leader_handover.c orchestrator/quorum/members/presence.c orchestrator/quorum/proposals.c \
 	orchestrator/quorum/peers/passive.c orchestrator/quorum/quorum.c orchestrator/quorum/linearizable_reads.c orchestrator/quorum/peers/retired.c \
-	orchestrator/quorum/policy/file_base.c orchestrator/quorum/policy/file_survey.c orchestrator/quorum/policy/undone_changes.c \
+	orchestrator/quorum/policy/file_base.c orchestrator/quorum/policy/file_sharing.c orchestrator/quorum/policy/file_survey.c orchestrator/quorum/policy/undone_changes.c \
 	orchestrator/quorum/connectivity.c orchestrator/quorum/policy/login_tests.c orchestrator/quorum/roll_work.c orchestrator/quorum/plan_work.c \
 	orchestrator/checker/job_trends.c orchestrator/quorum/orderly_stop.c orchestrator/quorum/gap_meter.c \
 	orchestrator/checker/job_hours.c orchestrator/checker/job_results.c \

@@ -312,16 +312,16 @@ TEST(what_is_no_file_is_refused)
 
 /* ---------------------------------------------------------------- limits */
 
-TEST(files_end_at_4_mib)
+TEST(files_end_at_64_mib)
 {
-    size_t size = (8 << 20) + 1;
+    size_t size = (64 << 20) + 1;
     char *text = malloc(size);
     memset(text, '\n', size);
     memcpy(text, "name = \"t\";", 11);
     conf_test_write(&t, "t.conf", text, size - 1, 0600);
     must_load("t.conf");
     conf_test_write(&t, "t.conf", text, size, 0600);
-    must_say("t.conf", "/t.conf: is larger than 8 MiB");
+    must_say("t.conf", "/t.conf: is larger than 64 MiB");
     free(text);
 }
 

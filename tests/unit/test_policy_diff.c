@@ -317,6 +317,7 @@ TEST(test_all_settings_are_those_of_the_file)
             (conf_rows[i].flags & (CONF_PARAM | CONF_FOR_OTHERS)) == 0 &&
             strcmp(path, "checks.*.type") != 0 && strcmp(path, "checks.*.scope") != 0 &&
             strcmp(path, "checks.*.url") != 0 && strcmp(path, "checks.*.via") != 0 &&
+            !text_starts_with(path, "checks.*.overrides") && /* told as what they replace */
             strcmp(path, "checks.*.args") != 0) /* told as the command in which they are */
             ck_assert_msg(is_told[i], "%s was changed, and is not told", path);
     }

@@ -14,6 +14,7 @@ struct conf {
     Ephor__Policy *settled;
     Ephor__Action *no_action;    /* that of all who have none; NULL: nobody has asked for it */
     struct shared_bytes *packed; /* the policy */
+    ProtobufCBinaryData files;   /* on the heap; see conf_files */
 };
 
 /* There must be no errors before. The policy, with every check of every target, and packed; tells

@@ -175,6 +175,8 @@ static bool is_default(const struct writer *w, const struct conf_scope *scope,
         return false;
     if (strcmp(row->path, "nodes.*.transport") == 0)
         return scope->own->parent == conf_doc_map(w->doc, "nodes");
+    if (strcmp(row->path, "checks.*.redirects") == 0)
+        return !scope->own->is_standalone;
     if (strcmp(row->path, "services.*.allow_empty") == 0)
         return scope->own->parent == conf_doc_map(w->doc, "services");
     if (conf_row_binds_if_written(row))
@@ -272,6 +274,8 @@ static void put_objects(struct writer *w, const struct conf_row *map)
     {
         if (w->size >= SOURCE_MAX)
             return;
+        if (are_nodes && object->is_standalone)
+            continue;
         if (object->order == 0 || policy_begins_block(object->name))
             end_block(w);
         buf_append(&w->text, prefix, strlen(prefix) - 1);

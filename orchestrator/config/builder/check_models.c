@@ -6,6 +6,7 @@
 #include "checks/kinds.h"
 #include "checks/params.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/config/groups/overrides.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/core/limits.h"
@@ -15,8 +16,10 @@
 #include <string.h>
 
 struct conf_model {
-    Ephor__Check check;       /* with its macros */
-    uint64_t expanded_params; /* bits: those in which there are some */
+    const struct conf_value *from;
+    struct conf_model **variants; /* by the order of its overrides; NULL: not needed yet */
+    Ephor__Check check;           /* with its macros */
+    uint64_t expanded_params;     /* bits: those in which there are some */
 };
 
 /* Memory for an array of that many pointers. */
@@ -299,15 +302,36 @@ static void fill_model(struct conf_models *models, struct conf_model *model,
     }
 }
 
-static const struct conf_model *model_of(struct conf_models *models, const struct conf_value *from)
+static struct conf_model *make_model(struct conf_models *models, const struct conf_value *from)
 {
-    if (models->list[from->order] != NULL)
-        return models->list[from->order];
     struct conf_scope scope = conf_scope_of(models->doc, "checks.*", from);
     struct conf_model *model = conf_arena_take(models->arena, sizeof(*model));
+    model->from = from;
+    model->variants = take_array(models, conf_count(conf_value_child(from, "overrides")));
     fill_check(models, &model->check, from);
     fill_model(models, model, &scope);
-    return models->list[from->order] = model;
+    return model;
+}
+
+static const struct conf_model *model_of(struct conf_models *models, const struct conf_value *from)
+{
+    if (models->list[from->order] == NULL)
+        models->list[from->order] = make_model(models, from);
+    return models->list[from->order];
+}
+
+static const struct conf_model *model_on(struct conf_models *models, const struct conf_value *from,
+                                         const char *node)
+{
+    const struct conf_model *model = model_of(models, from);
+    const struct conf_value *override =
+        node == NULL ? NULL : conf_override_find(from, conf_value_child(models->nodes, node));
+    if (override == NULL)
+        return model;
+    if (model->variants[override->order] == NULL)
+        model->variants[override->order] =
+            make_model(models, conf_override_apply(models->arena, from, override));
+    return model->variants[override->order];
 }
 
 const Ephor__Check *conf_models_find(struct conf_models *models, const struct conf_value *from)
@@ -378,10 +402,10 @@ static void fill_port(struct conf_models *models, Ephor__Check *check,
 Ephor__Check *conf_models_copy(struct conf_models *models, const struct conf_value *from,
                                const struct conf_macros *of_target)
 {
-    const struct conf_model *model = model_of(models, from);
+    const struct conf_model *model = model_on(models, from, of_target->node);
     Ephor__Check *check = conf_arena_take(models->arena, sizeof(*check));
     struct conf_macros macros = *of_target;
-    macros.args = conf_value_child(from, "args");
+    macros.args = conf_value_child(model->from, "args");
     *check = model->check;
     if (check->kind == EPHOR__CHECK_KIND__PLUGIN || check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN)
         expand_words(models, check, &macros);

@@ -15,7 +15,6 @@
 struct targets {
     const struct conf_value *map;
     struct conf_value **objects;
-    const struct conf_value **labels; /* of each; NULL: none */
     uint32_t count;
     const char *noun;
 };
@@ -42,13 +41,11 @@ static struct targets find_targets(const struct conf_doc *doc, const char *map, 
     struct targets targets = {.map = conf_doc_map(doc, map), .noun = noun};
     size_t size = targets.map == NULL ? 1 : targets.map->count + 1;
     targets.objects = conf_arena_take(doc->arena, size * sizeof(*targets.objects));
-    targets.labels = conf_arena_take(doc->arena, size * sizeof(*targets.labels));
     CONF_EACH_GROUP(object, targets.map)
     {
         const struct conf_value *vips = needs_vips ? array_of(object, "vips") : NULL;
         if (needs_vips && (vips == NULL || vips->count == 0))
             continue;
-        targets.labels[targets.count] = conf_value_child(object, "labels");
         targets.objects[targets.count++] = object;
     }
     return targets;
@@ -60,7 +57,7 @@ static struct conf_value *next_match(const struct targets *targets, const struct
 {
     while (*at < targets->count) {
         uint32_t i = (*at)++;
-        if (conf_labels_match(selector, targets->labels[i]))
+        if (conf_selector_matches(selector, targets->objects[i]))
             return targets->objects[i];
     }
     return NULL;
@@ -129,6 +126,26 @@ static void add_check(struct apply *apply, const struct conf_value *check,
     conf_value_append(apply->doc->arena, list, name);
 }
 
+/* An exception that excepts nothing is easily overlooked, because the check runs. */
+static void check_exceptions(struct apply *apply, const struct targets *targets,
+                             const struct conf_value *text, const struct selector *selector)
+{
+    bool follows_all = false;
+    CONF_EACH_TEXT(other, text->parent)
+    follows_all |= strcmp(other->text, "*") == 0;
+    for (const struct selector_term *t = selector->terms; t < selector->terms + selector->count;
+         t++)
+        if (t->is_not && follows_all)
+            conf_warn(apply->issues, text,
+                      "'%s' excepts nothing, because \"*\" selects all: remove the \"*\"",
+                      text->text);
+        else if (t->is_not && conf_count(conf_doc_map(apply->doc, "discover")) == 0 &&
+                 conf_value_child(targets->map, t->name) == NULL &&
+                 !conf_label_exists(targets->map, t->name))
+            conf_warn(apply->issues, text, "'!%s' excepts nothing: no %s has this label or name",
+                      t->name, targets->noun);
+}
+
 static void apply_check(struct apply *apply, const struct conf_value *check)
 {
     struct conf_scope settings = conf_scope_of(apply->doc, "checks.*", check);
@@ -150,7 +167,11 @@ static void apply_check(struct apply *apply, const struct conf_value *check)
         if (found == 0 &&
             (targets != &apply->nodes || !conf_models_may_match(apply->doc, &selector)) &&
             (targets != &apply->services || !conf_model_services_may_match(apply->doc, &selector)))
-            conf_warn(apply->issues, text, "'%s' matches no %s", text->text, targets->noun);
+            conf_warn(apply->issues, text, "'%s' matches no %s%s", text->text, targets->noun,
+                      conf_value_child(check, "scope") == NULL ? "; for nodes, add scope = \"node\""
+                                                               : "");
+        else
+            check_exceptions(apply, targets, text, &selector);
     }
     CONF_EACH_TEXT(name, array_of(check, "nodes"))
     {

@@ -8,4 +8,10 @@
 /* labels: the group of an object; NULL: it has none. */
 bool conf_labels_match(const struct selector *selector, const struct conf_value *labels);
 
+/* The object is a node or a service. A word that none of them has as a label can be its name. */
+bool conf_selector_matches(const struct selector *selector, const struct conf_value *object);
+
+/* Does any object of the map have this label? */
+bool conf_label_exists(const struct conf_value *map, const char *name);
+
 #endif

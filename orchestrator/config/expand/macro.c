@@ -129,6 +129,22 @@ void conf_macro_check(struct conf_issues *issues, struct conf_value *value, Epho
     }
 }
 
+bool conf_macro_are_args(const struct conf_value *value, const struct conf_value *args)
+{
+    char name[MACRO_SIZE];
+    for (const char *at = value->kind == CONF_STRING ? value->text : "";
+         (at = strchr(at, '$')) != NULL;) {
+        size_t i = read_macro(&at, name);
+        if (i == MACRO_COUNT || (macros[i].macro != MACRO_DOLLAR &&
+                                 (value->parent == args || arg_of(args, name) == NULL)))
+            return false;
+    }
+    for (const struct conf_value *part = value->first; part != NULL; part = part->next)
+        if (!conf_macro_are_args(part, args))
+            return false;
+    return true;
+}
+
 /* Between "://" and the port, path or end? */
 static bool is_url_host(const char *text, const char *start, const char *end)
 {

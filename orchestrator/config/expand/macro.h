@@ -23,6 +23,9 @@ struct conf_macro_flaw {
 void conf_macro_check(struct conf_issues *issues, struct conf_value *value, Ephor__Scope scope,
                       const struct conf_value *args);
 
+/* Can this value and all its parts be expanded without a target, with these args alone? */
+bool conf_macro_are_args(const struct conf_value *value, const struct conf_value *args);
+
 /* The text of a value that was checked, with the macros replaced. */
 char *conf_macro_expand(struct arena *arena, const char *text, const struct conf_macros *macros);
 

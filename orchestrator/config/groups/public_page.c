@@ -43,8 +43,11 @@ void conf_rules_public(struct conf_issues *issues, struct conf_doc *doc)
         return;
     CONF_EACH_GROUP(entry, list)
     {
-        if (text_of(entry, "service") != NULL)
-            conf_refer(issues, text_of(entry, "service"), conf_doc_map(doc, "services"), "service");
+        struct conf_value *name = text_of(entry, "service");
+        bool has_services = conf_doc_map(doc, "services") != NULL;
+        if (name != NULL && conf_value_child(conf_doc_map(doc, "nodes"), name->text) == NULL)
+            conf_refer(issues, name, conf_doc_map(doc, has_services ? "services" : "nodes"),
+                       has_services ? "service" : "site or host");
         check_unique(issues, list, entry, "service");
         check_unique(issues, list, entry, "name");
     }

@@ -99,7 +99,7 @@ static void check_selector(struct conf_issues *issues, const struct conf_doc *do
         return;
     for (size_t i = 0; i < 2; i++)
         CONF_EACH_GROUP(object, conf_doc_map(doc, maps[i]))
-    if (conf_labels_match(&selector, conf_value_child(object, "labels")))
+    if (conf_selector_matches(&selector, object))
         return;
     conf_warn(issues, text, "'%s' matches no service and no node", text->text);
 }
@@ -119,8 +119,7 @@ static size_t mark_selected(const char *text, const struct conf_value *objects, 
         return 0;
     CONF_EACH_GROUP(object, objects)
     {
-        if (is_found[object->order] ||
-            !conf_labels_match(&selector, conf_value_child(object, "labels")))
+        if (is_found[object->order] || !conf_selector_matches(&selector, object))
             continue;
         is_found[object->order] = true;
         count++;

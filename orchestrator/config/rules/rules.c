@@ -192,7 +192,12 @@ static void check_node(struct rules *rules, struct conf_value *node)
             rules->node_used[node->order] = true;
         rules->instances++;
         int scope = look_at(rules, check)->scope;
-        if (scope >= 0 && scope != EPHOR__SCOPE__NODE)
+        if (conf_value_child(check, "scope") == NULL)
+            conf_issue(rules->issues, name, NULL,
+                       "check '%s' is for services, and cannot be that of a node as well; write "
+                       "two checks, which can share a template",
+                       name->text);
+        else if (scope >= 0 && scope != EPHOR__SCOPE__NODE)
             conf_issue(rules->issues, name, NULL,
                        "check '%s' has scope %s; nodes use checks with scope node", name->text,
                        scope == EPHOR__SCOPE__VIP ? "vip" : "member");
@@ -499,7 +504,10 @@ static void warn_unused(struct rules *rules)
         return;
     CONF_EACH_GROUP(check, rules->checks)
     if (!rules->check_used[check->order] && conf_count(array_of(check, "apply")) == 0)
-        conf_warn(rules->issues, check, "no service and no node uses this check");
+        conf_warn(rules->issues, check, "no service and no node uses this check%s",
+                  conf_value_child(rules->nodes, check->name) != NULL
+                      ? "; add it to the checks of the node with its name"
+                      : "");
     CONF_EACH_GROUP(node, rules->nodes)
     if (!rules->node_used[node->order])
         conf_warn(rules->issues, node, "no service runs on this node, and it has no checks");

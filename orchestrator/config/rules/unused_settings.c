@@ -1,6 +1,7 @@
 /* Settings that a type of check accepts, but ignores always or in some combinations. They get a
  * warning instead of a meaning, because a condition that was never tested may be wrong, and would
  * move a healthy service after an upgrade. */
+#include "orchestrator/config/groups/overrides.h"
 #include "orchestrator/config/rules/rules.h"
 
 #include "checks/kinds.h"
@@ -304,11 +305,33 @@ static void warn_in_group(const struct audit *audit, const struct conf_scope *sc
         if (why != NULL && !asks_for_nothing(scope, v))
             conf_warn(audit->issues, v, "%s has no effect %s",
                       may_be_secret || v->count > 0 ? "it" : conf_value_quote(v, quote), why);
-        CONF_EACH_GROUP(group, v)
+        CONF_EACH_GROUP(group, strcmp(v->name, "overrides") == 0 ? NULL : v)
         {
             const struct conf_scope part =
                 conf_scope_of(scope->doc, conf_row_prefix(row, prefix), group);
             warn_in_group(audit, &part, v->name);
+        }
+    }
+}
+
+/* Each is judged as part of the check that results from it. */
+static void warn_in_overrides(const struct audit *audit, const struct conf_scope *check)
+{
+    CONF_EACH_GROUP(override, conf_value_child(check->own, "overrides"))
+    {
+        struct conf_scope variant = *check;
+        variant.own = conf_override_apply(audit->issues->arena, check->own, override);
+        for (const struct conf_value *v = override->first; v != NULL; v = v->next) {
+            const char *why = strcmp(v->name, "select") == 0
+                                  ? NULL
+                                  : explain(&variant, conf_setting_text(check, "type"), v->name);
+            if (why != NULL && !asks_for_nothing(&variant, v))
+                conf_warn(audit->issues, v, "it has no effect %s", why);
+        }
+        CONF_EACH_GROUP(item, conf_value_child(override, "items"))
+        {
+            const struct conf_scope part = conf_scope_of(check->doc, "checks.*.items[]", item);
+            warn_in_group(audit, &part, "items");
         }
     }
 }
@@ -328,5 +351,6 @@ void conf_warn_unused_settings(struct conf_issues *issues, const struct conf_doc
     {
         scope.own = check;
         warn_in_group(&audit, &scope, conf_setting_text(&scope, "type"));
+        warn_in_overrides(&audit, &scope);
     }
 }

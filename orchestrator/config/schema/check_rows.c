@@ -15,28 +15,36 @@
 #define TLS_TYPES "http|" TALKS
 #define METHODS "GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS"
 #define IN_STEP (CONF_PARAM | CONF_HAS_MACROS)
+#define OVERRIDDEN_RANGE(name) \
+    TEXT("checks.*.overrides[]." name, RANGE, 63, .help = "Replaces that of the check.")
 
 const struct conf_row conf_check_rows[] = {
-    MAP("checks",
-        .help = "Checks. Services and nodes list their checks, and apply adds checks by label."),
+    {.path = "checks",
+     .type = CONF_TYPE_MAP,
+     .max = SERVICES_MAX,
+     .element = CONF_TYPE_DOTTED_NAME,
+     .help = "Checks. Services and nodes list their checks, and apply adds checks by label or "
+             "name. One with a url or host of its own runs by itself."},
     USE("checks.*.use"),
     NOTES("checks.*"),
     ARRAY("checks.*.apply", SELECTOR, SELECTORS_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
-          .help = "Selectors for the labels of nodes (with scope node) or services. The check "
-                  "applies to them in addition to those that list it."),
-    ARRAY("checks.*.nodes", NAME, ENTRIES_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
+          .help =
+              "Selectors for the labels or names of nodes (with scope node) or services. The check "
+              "applies to them in addition to those that list it."),
+    ARRAY("checks.*.nodes", DOTTED_NAME, ENTRIES_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
           .help = "Names of further nodes to which the check applies, with scope node."),
     CHOICE("checks.*.type",
            "plugin|http|agent|holder|passive|compare|" HOSTS "|" NODE_FIGURES "|host",
            .fallback = "\"plugin\"",
-           .help = "plugin: runs a Nagios plugin. The other types are built in; see "
-                   "ephor.conf(5)."),
+           .help = "plugin: runs a Nagios plugin. The other types are built in; see ephor.conf(5). "
+                   "With a url, the default is http."),
     CHOICE(
         "checks.*.scope",
         ENUM3("member", EPHOR__SCOPE__MEMBER, "node", EPHOR__SCOPE__NODE, "vip", EPHOR__SCOPE__VIP),
         .fallback = "\"member\"", FIELD(Check, scope),
-        .help = "What is checked: a service on each of its nodes, a node, or a service "
-                "through each of its VIPs."),
+        .help =
+            "What is checked: a service on each of its nodes, a node, or a service "
+            "through each of its VIPs. If not set, it is node for a check that only nodes list."),
     DURATION("checks.*.interval", 100 * MS, DAY, .flags = CONF_IN_DEFAULTS, .fallback = "\"5s\"",
              FIELD(Check, interval_ms),
              .help = "Time between the starts of two runs. Runs of a check never overlap."),
@@ -221,7 +229,8 @@ const struct conf_row conf_check_rows[] = {
     ARRAY("checks.*.headers", TEXT, 32, .only = "grpc|http", .flags = CONF_PARAM | CONF_HAS_MACROS,
           .fallback = "[]", .help = "Additional headers, each \"Name: value\"."),
     INT("checks.*.redirects", 0, 20, .only = "http", .flags = CONF_PARAM, .fallback = "0",
-        .help = "Maximum number of redirects to follow. 0: a redirect is the response."),
+        .help = "Maximum number of redirects to follow. 0: a redirect is the response. For a check "
+                "that runs by itself, the default is 10."),
     BOOL("checks.*.http2", .only = "http", .flags = CONF_PARAM, .fallback = "false",
          .help = "If true, HTTP/2 is used where the server supports it."),
     TEXT("checks.*.json", TEXT, 1023, .only = "http", .flags = CONF_PARAM, .fallback = "\"\"",
@@ -267,7 +276,7 @@ const struct conf_row conf_check_rows[] = {
     BOOL("checks.*.proxy", .only = "http", .flags = CONF_PARAM, .fallback = "false",
          .help = "If true, requests use the proxy in the environment of ephord. If that fails, the "
                  "check is UNKNOWN."),
-    TEXT("checks.*.of", NAME, 47, .only = "compare", .flags = CONF_PARAM,
+    TEXT("checks.*.of", DOTTED_NAME, 47, .only = "compare", .flags = CONF_PARAM,
          .help = "Another check of the same service, whose results are compared. Required."),
     TEXT("checks.*.value", TEXT, 127, .only = "compare", .flags = CONF_PARAM | CONF_NO_EMPTY,
          .fallback = "\"output\"",
@@ -297,5 +306,27 @@ const struct conf_row conf_check_rows[] = {
          .help = "Range outside of which the item is CRITICAL."),
     CHOICE("checks.*.items[].state", "warning|critical", .flags = CONF_PARAM,
            .help = "State of the item whenever it is not OK."),
+    {.path = "checks.*.overrides",
+     .type = CONF_TYPE_LIST,
+     .max = ENTRIES_MAX,
+     .help = "Settings that differ on some nodes. The first group that selects a node applies."},
+    ARRAY("checks.*.overrides[].select", SELECTOR, SELECTORS_MAX, .min = 1, .flags = CONF_REQUIRED,
+          .help = "Selectors for the labels or names of nodes."),
+    OVERRIDDEN_RANGE("warning"),
+    OVERRIDDEN_RANGE("critical"),
+    OVERRIDDEN_RANGE("swap_warning"),
+    OVERRIDDEN_RANGE("swap_critical"),
+    OVERRIDDEN_RANGE("inodes_warning"),
+    OVERRIDDEN_RANGE("inodes_critical"),
+    DURATION("checks.*.overrides[].slow", 0, HOUR, .help = "Replaces that of the check."),
+    ARRAY("checks.*.overrides[].args", TEXT, 32, .flags = CONF_HAS_MACROS,
+          .help = "Replace those of the check, such as the thresholds of a plugin."),
+    ARRAY("checks.*.overrides[].exclude", WORD, SELECTORS_MAX,
+          .help = "Patterns in addition to those of the check."),
+    {.path = "checks.*.overrides[].items",
+     .type = CONF_TYPE_LIST,
+     .max = SELECTORS_MAX,
+     .like = "checks.*.items",
+     .help = "Groups that precede those of the check."},
     END,
 };

@@ -10,6 +10,7 @@ struct conf_doc {
     struct arena *arena;
     struct conf_index index; /* of the schema */
     uint32_t file_count;
+    struct conf_file *files;       /* The main file is the first. */
     struct conf_value *root;       /* of all files */
     struct conf_value **fallbacks; /* by the places of the index; NULL: there is none */
     bool is_partial;               /* something could not be read */

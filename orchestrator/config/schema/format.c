@@ -289,6 +289,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return host_flaw(text);
     if (type == CONF_TYPE_NAME && !text_is_name(text))
         return "is not a name: at most 47 letters, digits, '-' and '_', the first a letter";
+    if (type == CONF_TYPE_DOTTED_NAME && !text_is_dotted_name(text))
+        return "is not a name: at most 47 letters, digits, '-', '_' and inner dots, and no number";
     if (type == CONF_TYPE_INTERFACE && (!has_only(text, "-_.") || *text == '-'))
         return "is not the name of a network interface";
     if (type == CONF_TYPE_PORT && !text_parse_int(text, 1, UINT16_MAX, &port))

@@ -3,13 +3,14 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 
 const struct conf_row conf_node_rows[] = {
-    MAP("nodes", .help = "Machines on which services run, and others that are only monitored."),
+    MAP("nodes", .element = CONF_TYPE_DOTTED_NAME,
+        .help = "Machines on which services run, and others that are only monitored."),
     USE("nodes.*.use"),
     NOTES("nodes.*"),
     LABELS("nodes.*.labels",
            .help = "Labels by which selectors find the node. false: the same as no label."),
     TEXT("nodes.*.address", HOST, HOST_MAX, .flags = CONF_REQUIRED, FIELD(Node, address),
-         .help = "Host name or IP address of the node."),
+         .help = "Host name or IP address of the node. A node whose name has a dot needs none."),
     CHOICE("nodes.*.transport",
            ENUM3("ssh", EPHOR__TRANSPORT__SSH, "local", EPHOR__TRANSPORT__LOCAL, "none",
                  EPHOR__TRANSPORT__TRANSPORT_NONE),
@@ -28,11 +29,11 @@ const struct conf_row conf_node_rows[] = {
     TEXT("nodes.*.host_key", HOST_KEY, HOST_KEY_MAX, .fallback = "\"\"",
          .help = "SSH host key of the node, which all controllers accept in addition to "
                  "ssh.known_hosts. ephorctl node add writes it."),
-    ARRAY("nodes.*.checks", NAME, ENTRIES_MAX, .fallback = "[]",
+    ARRAY("nodes.*.checks", DOTTED_NAME, ENTRIES_MAX, .fallback = "[]",
           .help = "Checks of the node, with scope node."),
     TEXT("nodes.*.site", NAME, 47, FIELD(Node, site),
          .help = "Site in which the node is. It is also the node's label \"site\"."),
-    ARRAY("nodes.*.parents", NAME, PARENTS_MAX, .fallback = "[]",
+    ARRAY("nodes.*.parents", DOTTED_NAME, PARENTS_MAX, .fallback = "[]",
           .help = "Nodes (switches, routers, hosts) through which this one is reached. If all of "
                   "them are down, the node may still be healthy and is not switched off."),
     ARRAY("nodes.*.fence", NAME, 8, .fallback = "[]",

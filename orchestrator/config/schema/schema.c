@@ -177,6 +177,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_CHOICE] = "a text",
         [CONF_TYPE_TEXT] = "a text",
         [CONF_TYPE_NAME] = "a name",
+        [CONF_TYPE_DOTTED_NAME] = "a name",
         [CONF_TYPE_PATH] = "a path",
         [CONF_TYPE_PATTERN] = "a path, perhaps with * and ?",
         [CONF_TYPE_USER] = "a name or number",

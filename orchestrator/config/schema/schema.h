@@ -17,6 +17,7 @@ enum conf_type {
     CONF_TYPE_CHOICE,
     CONF_TYPE_TEXT,
     CONF_TYPE_NAME,
+    CONF_TYPE_DOTTED_NAME, /* of a node or a check */
     CONF_TYPE_PATH,
     CONF_TYPE_PATTERN,   /* of paths */
     CONF_TYPE_USER,      /* name or number of a user or group; "" where that has a meaning */
@@ -62,7 +63,7 @@ enum {
 struct conf_row {
     const char *path; /* '*' stands for a name, "[]" for an element */
     enum conf_type type;
-    enum conf_type element; /* CONF_TYPE_ARRAY */
+    enum conf_type element; /* of an array; CONF_TYPE_DOTTED_NAME also for the names in a map */
     unsigned flags;
     int64_t min, max;     /* of the number, milliseconds, bytes of text, elements or entries */
     const char *choices;  /* "a|b|c" */

@@ -85,7 +85,8 @@ const struct conf_row conf_service_rows[] = {
      .max = ENTRIES_MAX,
      .flags = CONF_REQUIRED,
      .help = "Nodes on which the service can run."},
-    TEXT("services.*.members[].node", NAME, 47, .flags = CONF_REQUIRED, .help = "Name of a node."),
+    TEXT("services.*.members[].node", DOTTED_NAME, 47, .flags = CONF_REQUIRED,
+         .help = "Name of a node."),
     ARRAY("services.*.members[].select", SELECTOR, SELECTORS_MAX, .flags = CONF_FOR_OTHERS,
           .help = "Instead of node: selectors for labels of nodes; each node that matches "
                   "becomes a member."),
@@ -103,7 +104,7 @@ const struct conf_row conf_service_rows[] = {
     ARRAY("services.*.select", SELECTOR, SELECTORS_MAX, .min = 1,
           .help = "Only in discover.*.services: selectors for the targets that get a service. If "
                   "not set, all do."),
-    ARRAY("services.*.checks", NAME, ENTRIES_MAX, .fallback = "[]",
+    ARRAY("services.*.checks", DOTTED_NAME, ENTRIES_MAX, .fallback = "[]",
           .help = "Checks of the service, with scope member or vip."),
     ARRAY("services.*.vips", NAME, ENTRIES_MAX, .fallback = "[]",
           .help = "VIPs that the active member holds."),

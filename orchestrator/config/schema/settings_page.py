@@ -32,7 +32,7 @@ element of a list. This sets `nodes.*.address` for the node `web1`:
 
 ## Replicated and local settings
 
-Each *controller*, a machine that runs `ephord`, has its own file. The *policy* is the part of the configuration that
+Each *controller*, a machine that runs `ephord`, has its own files. The *policy* is the part of the configuration that
 the controllers share. Where a replicated setting names a program or a file with a secret, only the path is shared.
 
 | scope | settings | meaning |

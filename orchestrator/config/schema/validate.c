@@ -254,7 +254,8 @@ static void check_map(const struct walk *walk, const struct conf_row *row, struc
         return;
     conf_row_prefix(row, prefix);
     for (struct conf_value *child = value->first; child != NULL; child = child->next) {
-        const char *flaw = conf_format_flaw(CONF_TYPE_NAME, child->name);
+        const char *flaw = conf_format_flaw(
+            row->element == CONF_TYPE_DOTTED_NAME ? row->element : CONF_TYPE_NAME, child->name);
         if (flaw != NULL)
             conf_issue(walk->issues, child, NULL, "%s", flaw);
         if (child->kind == CONF_GROUP)
@@ -363,6 +364,10 @@ static void report_unknown(const struct walk *walk, const char *prefix, struct c
             conf_guess_try(&guess, name);
     }
     conf_guess_text(&guess, text);
+    const char *dot = strchr(value->name, '.');
+    if (dot != NULL)
+        text_format(text, sizeof(text), "; a setting of a group is written %.*s : { %s = ...; };",
+                    (int)(dot - value->name), value->name, dot + 1);
     if (text[0] == '\0' && home_of(value->name, home) != NULL)
         text_format(text, sizeof(text), "; it belongs %s%s",
                     home[0] == '\0' ? "outside of all groups" : "in ", home);
@@ -394,7 +399,9 @@ static void check_group(const struct walk *walk, const char *prefix, struct conf
         return;
     }
     for (struct conf_value *child = group->first; child != NULL; child = child->next) {
-        const struct conf_row *row = conf_row_find(walk->index, prefix, child->name);
+        const struct conf_row *row = strchr(child->name, '.') != NULL
+                                         ? NULL
+                                         : conf_row_find(walk->index, prefix, child->name);
         if (row == NULL)
             row = find_former(walk, prefix, child);
         if (row == NULL)

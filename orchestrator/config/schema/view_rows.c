@@ -97,8 +97,9 @@ const struct conf_row conf_view_rows[] = {
      .type = CONF_TYPE_LIST,
      .max = PUBLIC_SERVICES_MAX,
      .help = "Services on the page, in this order. If there are none, there is no public page."},
-    TEXT("public.services[].service", NAME, 47, .flags = CONF_REQUIRED,
-         .help = "Name of a service. It does not appear on the page."),
+    TEXT("public.services[].service", DOTTED_NAME, 47, .flags = CONF_REQUIRED,
+         .help = "Name of a service, of a check that runs by itself, or of a node. It does not "
+                 "appear on the page."),
     TEXT("public.services[].name", TEXT, PUBLIC_NAME_SIZE - 1,
          .flags = CONF_REQUIRED | CONF_NO_EMPTY, .help = "Name that customers see."),
     TEXT("public.services[].group", TEXT, PUBLIC_NAME_SIZE - 1, .fallback = "\"\"",

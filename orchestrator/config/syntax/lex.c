@@ -16,7 +16,7 @@
 #include <strings.h>
 
 enum {
-    NAMES_MAX = 1 << 21,   /* a file of 8 MiB cannot hold more settings */
+    NAMES_MAX = 1 << 21,   /* that are compared; those of 100,000 services fit */
     NO_OWNER = UINT32_MAX, /* of the outermost group */
 };
 
@@ -259,6 +259,8 @@ static void look_at_word(struct lex *lex, const struct conf_token *token)
         found(lex, token->line, "'%s' is a value and cannot be a name", quote);
     } else if (*token->text == '_') {
         found(lex, token->line, "'%s': a name begins with a letter", quote);
+    } else if (memchr(token->text, '*', token->size) != NULL) {
+        found(lex, token->line, "'%s': a name cannot have a '*'", quote);
     }
 }
 
@@ -323,7 +325,8 @@ static void look_at_string(struct lex *lex, const struct conf_token *token)
     if (flaw != NULL)
         find_character(lex, flaw, line_at(token, flaw));
     if (lex->before.kind != CONF_TOKEN_STRING && !is_value_expected(lex) && !is_told)
-        found(lex, token->line, "this text belongs to no setting; is a '=' or ',' missing?");
+        found(lex, token->line,
+              "this text belongs to no setting; is a '=' or ',' missing? Names have no quotes");
     for (size_t i = 0; i + 3 < token->size; i++) {
         if (token->text[i] != '\\')
             continue;

@@ -9,6 +9,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/doc.h"
 #include "orchestrator/config/schema/validate.h"
+#include "orchestrator/config/syntax/file_set.h"
 #include "orchestrator/config/syntax/parse.h"
 
 #include <errno.h>
@@ -24,7 +25,7 @@
 enum { FALLBACKS_SIZE_MAX = 64 << 10 };
 
 enum {
-    FILE_SIZE_MAX = 8 << 20,
+    FILE_SIZE_MAX = 64 << 20,
     INCLUDE_DEPTH_MAX = 10,
     PATH_SIZE = PATH_MAX,
     FOLDER_DEPTH_MAX = 4, /* below conf.d, in the search for unread files */
@@ -43,8 +44,10 @@ struct load {
     struct conf_issues *issues;
     struct conf_doc *doc;
     const struct opened *first;
-    void *opened;        /* a tree of tsearch(3) */
-    bool includes_parts; /* A file of conf.d was read. */
+    struct conf_file **last_link; /* of doc->files */
+    bool reads_local_file;        /* without an include */
+    void *opened;                 /* a tree of tsearch(3) */
+    bool includes_parts;          /* A file of conf.d was read. */
     bool is_full;
     struct conf_part part; /* Its place is resolved, or NULL. */
     bool has_read_part;
@@ -225,6 +228,25 @@ static void report_unread(struct load *load, struct conf_value *from, const stru
         conf_issue_at(load->issues, NULL, 0, "%s", shown(load, e->text));
 }
 
+static const char *keep_text(struct arena *arena, const struct buf *content)
+{
+    return memcpy(conf_arena_take(arena, content->size + 1), buf_string(content),
+                  content->size + 1);
+}
+
+/* The other controllers could not make the same policy from their files. */
+static void refuse_common_settings(struct load *load, const struct conf_value *root)
+{
+    for (struct conf_value *child = root->first; child != NULL; child = child->next) {
+        bool is_local = child->is_bad || strcmp(child->name, "ssh") == 0;
+        for (const char *const *group = conf_local_groups; *group != NULL; group++)
+            is_local |= strcmp(child->name, *group) == 0;
+        if (!is_local)
+            conf_issue(load->issues, child, NULL, "is the same on all controllers: move it to %s",
+                       load->first->file.name);
+    }
+}
+
 static void take_content(struct load *load, const struct opened *opened, const struct buf *content)
 {
     struct conf_value *root = conf_parse(load->issues, &opened->file, content->data, content->size);
@@ -233,6 +255,8 @@ static void take_content(struct load *load, const struct opened *opened, const s
         return;
     }
     conf_validate_file(load->issues, load->doc, root);
+    if (load->reads_local_file)
+        refuse_common_settings(load, root);
     const struct conf_value *patterns = conf_value_child(root, "include");
     if (load->doc->root->file == NULL)
         load->doc->root->file = &opened->file;
@@ -244,7 +268,7 @@ static void take_content(struct load *load, const struct opened *opened, const s
     }
     kept->is_bad = root->is_bad;
     merge(load, "", load->doc->root, kept);
-    if (patterns == NULL || !conf_value_is_sequence(patterns))
+    if (patterns == NULL || !conf_value_is_sequence(patterns) || load->reads_local_file)
         return;
     CONF_EACH_TEXT(pattern, patterns)
     include(load, opened, pattern);
@@ -275,12 +299,17 @@ static void read_file(struct load *load, const char *path, const struct opened *
             .path = conf_arena_text(load->doc->arena, path),
             .file = {.name = shown(load, path),
                      .directory = directory_of(load->doc->arena, path),
-                     .order = load->doc->file_count++},
+                     .order = load->doc->file_count++,
+                     .text = keep_text(load->doc->arena, &content),
+                     .size = content.size},
             .device = status.st_dev,
             .inode = status.st_ino,
             .includer = includer,
             .depth = depth,
         };
+        self->file.path = self->path;
+        *load->last_link = &self->file;
+        load->last_link = &self->file.next;
         PRE(tsearch(self, &load->opened, compare_files) != NULL);
         if (includer == NULL)
             load->first = self;
@@ -354,6 +383,18 @@ static void warn_of_unread_parts(struct load *load)
     }
 }
 
+static void read_local_file(struct load *load)
+{
+    struct stat status;
+    const char *main = load->first->path;
+    const char *path = conf_arena_format(load->doc->arena, "%.*s" CONF_LOCAL_FILE,
+                                         (int)(basename(main) - main), main);
+    if (stat(choose_source(load, path), &status) != 0 || find_opened(load, &status) != NULL)
+        return;
+    load->reads_local_file = true;
+    read_file(load, path, load->first, NULL);
+}
+
 static void leave_in_arena(void *opened)
 {
     (void)opened;
@@ -362,17 +403,26 @@ static void leave_in_arena(void *opened)
 void conf_load_files(struct conf_issues *issues, struct conf_doc *doc, const char *path,
                      const struct conf_part *part)
 {
-    struct load load = {.issues = issues, .doc = doc};
+    struct load load = {.issues = issues, .doc = doc, .last_link = &doc->files};
     if (part != NULL)
         load.part =
             (struct conf_part){.path = part->path, .place = resolve(doc->arena, part->place)};
     read_file(&load, path, NULL, NULL);
+    if (load.first != NULL)
+        read_local_file(&load);
     if (!doc->is_partial && part != NULL && !load.has_read_part)
         conf_issue_at(issues, &load.first->file, 0, NOT_READ USUAL_INCLUDE,
                       shown(&load, part->place));
     else if (!doc->is_partial)
         warn_of_unread_parts(&load);
     tdestroy(load.opened, leave_in_arena);
+}
+
+void conf_read_texts(struct arena *arena, const char *path, struct conf_doc *doc)
+{
+    struct conf_issues ignored = {.arena = arena};
+    conf_doc_init(doc, arena);
+    conf_load_files(&ignored, doc, path, NULL);
 }
 
 /* The defaults are parsed like a file: "r<place> = <default>;". */

@@ -19,7 +19,7 @@ enum { PIECE = 8 }; /* settings */
 struct parse {
     struct arena *arena;
     const struct conf_file *file;
-    char *piece; /* the tokens for libconfig, without comments; it has room for the whole file */
+    char *piece; /* the tokens for libconfig, without comments; it has room for all */
     struct conf_tokens tokens;
     struct conf_token token; /* the next one */
     char *end;               /* of the piece */
@@ -48,7 +48,7 @@ static bool is_rarely_right(const struct conf_token *token, char before)
     case CONF_TOKEN_END:
         return false;
     case CONF_TOKEN_WORD:
-        return c == '_';
+        return c == '_' || memchr(token->text, '*', token->size) != NULL;
     case CONF_TOKEN_NUMBER:
         return token->size > 9 || strspn(token->text, "0123456789") < token->size;
     case CONF_TOKEN_STRING:
@@ -69,13 +69,35 @@ static bool separates(char c)
            c == '(' || c == ')';
 }
 
+/* In names libconfig allows '*', which is in none of ours. It stands for a dot, or before a digit.
+ */
+static char *encode_name(char *to, const struct conf_token *word)
+{
+    if (*word->text >= '0' && *word->text <= '9')
+        *to++ = '*';
+    for (size_t i = 0; i < word->size; i++)
+        *to++ = word->text[i] == '.' ? '*' : word->text[i];
+    return to;
+}
+
+static void decode_name(struct parse *p, struct conf_value *value)
+{
+    if (value->name == NULL || strchr(value->name, '*') == NULL)
+        return;
+    char *name = conf_arena_text(p->arena, value->name + (*value->name == '*'));
+    for (char *star = name; (star = strchr(star, '*')) != NULL;)
+        *star = '.';
+    value->name = name;
+}
+
 /* A blank costs libconfig as much as a word, so the piece has only those that are needed. */
 static void go_on(struct parse *p)
 {
     const char *at = p->token.text, *gap = at + p->token.size;
     char before = *at, *to = p->end;
-    while (at < gap)
-        *to++ = *at++;
+    to = p->token.kind == CONF_TOKEN_WORD ? encode_name(to, &p->token)
+                                          : mempcpy(to, at, p->token.size);
+    at = gap;
     const struct conf_token next = conf_tokens_next(&p->tokens);
     for (; at < next.text; at++)
         if (*at == '\n')
@@ -126,6 +148,7 @@ static struct conf_value *convert(struct parse *p, config_setting_t *from)
     uint32_t line = p->lines[p->line_at < p->line_count ? p->line_at++ : 0];
     struct conf_value *value =
         conf_value_new(p->arena, kind_of(from), config_setting_name(from), p->file, line);
+    decode_name(p, value);
     if (value->kind == CONF_INT) {
         value->number = config_setting_get_int64(from);
     } else if (value->kind == CONF_FLOAT) {
@@ -310,7 +333,7 @@ struct conf_value *conf_parse(struct conf_issues *issues, const struct conf_file
     struct parse p = {.arena = issues->arena, .file = file};
     struct conf_value *root = conf_value_new(p.arena, CONF_GROUP, NULL, file, 1);
     uint32_t long_string_line;
-    p.piece = p.end = malloc(size + 1);
+    p.piece = p.end = malloc(2 * size + 1);
     PRE(p.piece != NULL);
     p.token.text = text;
     p.is_doubtful = strlen(text) != size; /* there is a NUL byte in it */

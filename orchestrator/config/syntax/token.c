@@ -101,6 +101,15 @@ static bool is_number_start(const struct conf_tokens *t)
     return is(c, DIGIT) || ((c == '-' || c == '+' || c == '.') && (is(next, DIGIT) || next == '.'));
 }
 
+/* No value is followed by these, so the token before them is a name. */
+static bool is_before_value(const struct conf_tokens *t)
+{
+    const char *at = t->at;
+    while (at < t->end && is(*at, WHITE))
+        at++;
+    return at < t->end && (*at == ':' || *at == '=');
+}
+
 struct conf_token conf_tokens_next(struct conf_tokens *t)
 {
     struct conf_token open;
@@ -113,15 +122,16 @@ struct conf_token conf_tokens_next(struct conf_tokens *t)
         return read_string(t);
     if (is(*t->at, LETTER)) {
         const char *at = t->at;
-        while (at < t->end && is(*at, LETTER | DIGIT | DASH))
+        while (at < t->end && (is(*at, LETTER | DIGIT | DASH) || *at == '.'))
             at++;
         t->at = at;
         token.kind = CONF_TOKEN_WORD;
     } else if (is_number_start(t)) {
-        token.kind = CONF_TOKEN_NUMBER;
         while (t->at < t->end &&
                (is(*t->at, LETTER | DIGIT | DASH) || *t->at == '.' || *t->at == '+'))
             t->at++;
+        token.kind =
+            is(*token.text, DIGIT) && is_before_value(t) ? CONF_TOKEN_WORD : CONF_TOKEN_NUMBER;
     } else {
         token.kind = CONF_TOKEN_MARK;
         t->at++;

@@ -1,4 +1,5 @@
-/* The words of a configuration file, split as libconfig does, each with its line. */
+/* The words of a configuration file, split as libconfig does, each with its line. In addition, a
+ * name can have dots and begin with a digit, as host names do. */
 #ifndef CONFIG_SYNTAX_TOKEN_H
 #define CONFIG_SYNTAX_TOKEN_H
 

@@ -30,6 +30,10 @@ struct conf_file {
     const char *name;      /* as messages show it */
     const char *directory; /* relative paths in the file start here; absolute where it is known */
     uint32_t order;        /* of reading */
+    const char *path;      /* by which it was opened */
+    const char *text;
+    size_t size;
+    struct conf_file *next; /* that was read */
 };
 
 enum conf_kind {
@@ -59,9 +63,10 @@ struct conf_value {
     enum conf_kind kind : 8;
     uint8_t initials; /* of the children's names, as bits: mostly nobody has the name asked for */
     bool is_bad : 1;  /* told already, not to be used */
-    bool is_applied : 1; /* element that a selector added; its place is that selector's */
-    bool may_grow : 1;   /* A selector in this list may match discovered nodes. */
-    bool is_renamed : 1; /* the file calls it by an earlier name */
+    bool is_applied : 1;    /* element that a selector added; its place is that selector's */
+    bool may_grow : 1;      /* A selector in this list may match discovered nodes. */
+    bool is_standalone : 1; /* of a check and its node; see expand/implied.h */
+    bool is_renamed : 1;    /* the file calls it by an earlier name */
 };
 
 struct conf_value *conf_value_new(struct arena *arena, enum conf_kind kind, const char *name,

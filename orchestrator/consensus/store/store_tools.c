@@ -198,7 +198,8 @@ static int make_new(const char *path, struct errbuf *e)
                 "WHERE name = 'incarnation'; "
                 "UPDATE meta SET value = max(value + %d, strftime('%%s', 'now') / 60) "
                 "WHERE name = 'term'; "
-                "UPDATE meta SET value = 0 WHERE name IN ('voted_for', 'checksum'); COMMIT",
+                "UPDATE meta SET value = 0 WHERE name IN ('voted_for', 'checksum'); "
+                "DROP TABLE IF EXISTS " STORE_BACKUP_TABLE "; COMMIT; VACUUM",
                 TERMS_AHEAD);
     int rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (rc == SQLITE_OK)

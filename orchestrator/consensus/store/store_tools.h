@@ -18,6 +18,9 @@ struct store_part {
 };
 int store_verify_part(const char *dir, struct store_part *part, struct errbuf *e);
 
+/* A backup may have this table besides the log. A restored log does not. */
+#define STORE_BACKUP_TABLE "backup_files"
+
 /* A consistent, verified copy at path (which must not exist), also beside a running controller. */
 int store_backup(const char *dir, const char *path, struct errbuf *e);
 

@@ -403,6 +403,10 @@ void verdict_on_opinion(struct core *core, int32_t check, struct effects *effect
     if (core_is_gathered(core, NULL, NULL))
         refresh_check(core, check, effects);
     survey_check(core, check);
+    /* Health also follows the answers, which change even while the verdicts have to stay. */
+    if (core->rules >= RULES_EVIDENCE && !core_is_gathered(core, NULL, NULL) &&
+        core_check(core, check)->scope != SCOPE_VIP)
+        stale_node(core, survey_node(core, core_check(core, check)));
     if (core_check(core, check)->is_quiet != was_quiet) /* checkers start or stop running it */
         verdict_touch(effects, (uint32_t)check);
 }

@@ -1,5 +1,6 @@
 /* ephorctl cluster: its verbs. Founding, joining and the storage's tools work without the daemon;
  * the others ask it. */
+#include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/complete.h"
 #include "orchestrator/ctl/setup/bundle_files.h"
@@ -76,14 +77,19 @@ static int cluster_join(const struct ctl *ctl)
     char config[PATH_MAX];
     if (has_log(ctl))
         return CTL_REFUSED;
-    char *text = ctl_read_file(ctl->operands[1], &e);
+    static const struct file_kind kind = {.size_max = BUNDLE_SIZE_MAX, .flags = FILE_MAY_BE_PIPE};
+    char *text = file_read_string(ctl->operands[1], &kind, &e);
     if (text == NULL)
         return fail(&e);
+    char *set = bundle_files_detach(text);
     int err = cluster_bundle_unpack(dir, text, &e);
     bool is_complete =
         err == ERR_OK &&
-        bundle_files_unpack(text, ctl->config != NULL ? ctl->config
-                                                      : system_sibling(config, dir, "ephor.conf"));
+        bundle_files_unpack(text, set,
+                            ctl->config != NULL ? ctl->config
+                                                : system_sibling(config, dir, "ephor.conf"));
+    if (set != NULL)
+        explicit_bzero(set, strlen(set));
     pki_text_free(text);
     if (err != ERR_OK) {
         err_wrap(&e, "%s", ctl->operands[1]);
@@ -170,7 +176,7 @@ static int make_bundle(const struct ctl *ctl, const struct cluster_files *own,
         return CTL_FAILED;
     }
     struct buf bundle;
-    buf_init(&bundle, 2 * PKI_PEM_MAX);
+    buf_init(&bundle, BUNDLE_SIZE_MAX);
     buf_text(&bundle, text);
     pki_text_free(text);
     if (!files.is_observer && !files.is_witness) /* these never log in to nodes */
@@ -283,8 +289,8 @@ const struct ctl_verb cluster_verbs[] = {
     {"renew", "renew [--ca-key FILE|-] [--days N] [--new-ca] [--dir DIR]", 0, 0, cluster_renew},
     {"trust", "trust FILE|- | --drop-old [--yes] [--dir DIR]", 0, 1, cluster_trust},
     {"log", "log [-n ENTRIES] [--state-dir DIR]", 0, 0, show_cluster_log},
-    {"backup", "backup FILE [--state-dir DIR]", 1, 1, cluster_backup},
-    {"restore", "restore FILE [--state-dir DIR]", 1, 1, cluster_restore},
+    {"backup", "backup FILE [--config FILE] [--state-dir DIR]", 1, 1, cluster_backup},
+    {"restore", "restore FILE [--config FILE] [--state-dir DIR]", 1, 1, cluster_restore},
     {"recover", "recover [--state-dir DIR] [--yes]", 0, 0, cluster_recover},
     {0},
 };

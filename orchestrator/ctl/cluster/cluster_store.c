@@ -3,7 +3,9 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/consensus/store/store_tools.h"
+#include "orchestrator/ctl/cluster/backup_files.h"
 #include "orchestrator/ctl/ctl.h"
+#include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/raft/raft.h"
 #include "orchestrator/sys/now.h"
 
@@ -46,6 +48,8 @@ static void describe_fact(const struct store_entry *entry, char text[128])
         [EPHOR__FACT__BODY_ANNOUNCE] = "announce",
         [EPHOR__FACT__BODY_LOGOUT] = "logout",
         [EPHOR__FACT__BODY_REVOCATION] = "revocation",
+        [EPHOR__FACT__BODY_TOKEN_LIST] = "tokens",
+        [EPHOR__FACT__BODY_STORED_FILES] = "files",
         [EPHOR__FACT__BODY_OVERLOAD] = "overload",
         [EPHOR__FACT__BODY_ROLL_REQUEST] = "roll request",
         [EPHOR__FACT__BODY_ROLL_REPORT] = "roll report",
@@ -113,28 +117,75 @@ int show_cluster_log(const struct ctl *ctl)
 
 /* ---------------------------------------------------------------- copies */
 
+/* Returns NULL if --state-dir names another installation than that of the configuration. A file in
+ * a directory such as /etc must not bring all its neighbours into a backup. */
+static const char *find_config_dir(const struct ctl *ctl, char dir[PATH_MAX])
+{
+    struct ctl usual = *ctl;
+    usual.state_dir = NULL;
+    if (ctl->config == NULL && strcmp(ctl_state_dir(&usual), ctl_state_dir(ctl)) != 0)
+        return NULL;
+    system_sibling(dir, ctl_config_path(ctl), "");
+    if (dir[0] != '\0')
+        dir[strlen(dir) - 1] = '\0';
+    return strstr(basename(dir), "ephor") != NULL ? dir : NULL;
+}
+
 int cluster_backup(const struct ctl *ctl)
 {
     struct errbuf e = {.text = ""};
-    if (store_backup(ctl_state_dir(ctl), ctl->operands[1], &e) != ERR_OK)
+    struct backup_counts counts = {0};
+    char dir[PATH_MAX];
+    const char *path = ctl->operands[1];
+    const struct backup_places places = {ctl_state_dir(ctl), find_config_dir(ctl, dir)};
+    if (store_backup(places.state_dir, path, &e) != ERR_OK)
         return fail(&e);
-    printf("%s is a verified copy of the log; it contains the configuration but no keys.\n",
-           ctl->operands[1]);
+    if (backup_files_add(path, &places, &counts, &e) != ERR_OK ||
+        backup_files_verify(path, &e) != ERR_OK) {
+        unlink(path);
+        return fail(&e);
+    }
+    printf("%s is a verified copy of the log%s.\n", path,
+           counts.history > 0 ? ", the history and the graphs" : "");
+    if (counts.config > 0)
+        printf("It also has %s with its private keys: keep it where only administrators can read "
+               "it.\n",
+               dir);
+    else
+        puts("It has no keys: save the directory of the configuration yourself.");
     return CTL_OK;
+}
+
+/* The restored configuration may name another state directory than the usual one. */
+static int restore_all(const struct ctl *ctl, struct backup_counts *counts, struct errbuf *e)
+{
+    char dir[PATH_MAX];
+    const char *path = ctl->operands[1];
+    int err = backup_files_verify(path, e);
+    if (err == ERR_OK && find_config_dir(ctl, dir) != NULL)
+        err = backup_files_restore_config(path, dir, counts, e);
+    if (err != ERR_OK)
+        return err;
+    if (counts->config > 0)
+        printf("Restored %zu %s in %s\n", counts->config, counts->config == 1 ? "file" : "files",
+               dir);
+    ctl->directories->is_known = false;
+    mkdir(ctl_state_dir(ctl), 0750); /* A new machine has none; errors are reported below. */
+    err = store_restore(ctl_state_dir(ctl), path, e);
+    return err == ERR_OK ? backup_files_restore_history(path, ctl_state_dir(ctl), counts, e) : err;
 }
 
 int cluster_restore(const struct ctl *ctl)
 {
     struct errbuf e = {.text = ""};
-    const char *dir = ctl_state_dir(ctl);
-    if (access(ctl->operands[1], R_OK) == 0)
-        mkdir(dir, 0750); /* ephord has never run on a new machine; errors are reported below */
-    if (store_restore(dir, ctl->operands[1], &e) != ERR_OK)
+    struct backup_counts counts = {0};
+    if (restore_all(ctl, &counts, &e) != ERR_OK)
         return fail(&e);
-    printf("%s is in place in %s. A single controller can be started now.\nOther controllers of "
-           "its cluster would reject it: 'ephorctl cluster recover' lets it\ncontinue alone; then "
-           "add the others again with 'ephorctl cluster add'.\n",
-           ctl->operands[1], dir);
+    printf("%s is in place in %s%s.\nA single controller can be started now. Other controllers of "
+           "its cluster would reject it:\n'ephorctl cluster recover' lets it continue alone; then "
+           "add the others again with\n'ephorctl cluster add'.\n",
+           ctl->operands[1], ctl_state_dir(ctl),
+           counts.history > 0 ? ", with the history and the graphs" : "");
     return CTL_OK;
 }
 

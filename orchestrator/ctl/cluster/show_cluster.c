@@ -220,8 +220,7 @@ static void print_cluster(const struct ctl *ctl, const json_t *cluster)
     if (problem[0] != '\0')
         out_line("Its newest certificate is not used: %s", problem);
     if (json_flag(cluster, "file_is_outdated"))
-        puts("Its configuration file is outdated: update it, then run 'systemctl reload ephor'; "
-             "'ephorctl config show' prints the active policy.");
+        puts("Its configuration file is outdated: 'ephorctl config pull' updates it.");
     else if (json_flag(cluster, "file_differs"))
         puts("Its configuration file differs from the active policy; 'ephorctl config diff' shows "
              "the differences.");

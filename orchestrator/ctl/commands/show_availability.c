@@ -1,10 +1,11 @@
-/* ephorctl availability: for how much of a time services were up; as a table, as lines for a
- * spreadsheet, or as a page that can be mailed. */
+/* ephorctl availability: for how much of a time services and nodes were up; as a table, as lines
+ * for a spreadsheet, or as a page that can be mailed. */
 #include "orchestrator/base/availability.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/output/table.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* ---------------------------------------------------------------- for people */
 
@@ -98,7 +99,7 @@ static void print_html(const json_t *availability)
         json_text(availability, "from"), json_text(availability, "to"));
     FOR_EACH_JSON (object, json_object_get(availability, "objects"))
         print_html_row(object);
-    puts("</table>\n<p>Uptime is the share of the known time in which the service worked. "
+    puts("</table>\n<p>Uptime is the share of the known time in which it worked. "
          "Planned time is listed separately and does not count as an outage. \"Not known\" is time "
          "without monitoring or without a clear result.</p>\n</html>");
 }
@@ -106,16 +107,17 @@ static void print_html(const json_t *availability)
 /* ---------------------------------------------------------------- asking */
 
 /* What one answer has no time for is asked for again, behind the last one that came. */
-static int ask(const struct ctl *ctl, const char *query, json_t **whole)
+static int ask(const struct ctl *ctl, const char *query, const char *kind, json_t **whole)
 {
     char path[2048], after[1024];
     json_t *part;
-    int code = ctl_get(ctl, query, whole);
+    text_format(path, sizeof(path), "%s%s", query, kind);
+    int code = ctl_get(ctl, path, whole);
     while (code == CTL_OK && json_text(*whole, "next")[0] != '\0') {
-        text_format(path, sizeof(path), "/api/v1/availability?from=%lld&to=%lld&after=%s",
+        text_format(path, sizeof(path), "/api/v1/availability?from=%lld&to=%lld&after=%s%s",
                     (long long)out_moment_ms(json_object_get(*whole, "from")),
                     (long long)out_moment_ms(json_object_get(*whole, "to")),
-                    ctl_encode(after, sizeof(after), json_text(*whole, "next")));
+                    ctl_encode(after, sizeof(after), json_text(*whole, "next")), kind);
         code = ctl_get(ctl, path, &part);
         if (code != CTL_OK)
             break;
@@ -127,6 +129,19 @@ static int ask(const struct ctl *ctl, const char *query, json_t **whole)
     return code;
 }
 
+/* Earlier versions ignore the kind, and list the services again. */
+static int add_nodes(const struct ctl *ctl, const char *query, json_t *availability)
+{
+    json_t *nodes;
+    int code = ask(ctl, query, "&kind=node", &nodes);
+    FOR_EACH_JSON (object, json_object_get(nodes, "objects"))
+        if (strcmp(json_text(object, "kind"), "node") == 0)
+            json_array_append(json_object_get(availability, "objects"),
+                              (json_t *)(uintptr_t)object);
+    json_decref(nodes);
+    return code;
+}
+
 int show_availability(const struct ctl *ctl)
 {
     char path[1024], name[512], period[128];
@@ -134,7 +149,9 @@ int show_availability(const struct ctl *ctl)
     text_format(path, sizeof(path), "/api/v1/availability?period=%s&service=%s",
                 ctl_encode(period, sizeof(period), ctl->period == NULL ? "30d" : ctl->period),
                 ctl_encode(name, sizeof(name), ctl->operand_count > 0 ? ctl->operands[0] : ""));
-    int code = ask(ctl, path, &availability);
+    int code = ask(ctl, path, "", &availability);
+    if (code == CTL_OK && ctl->operand_count == 0)
+        code = add_nodes(ctl, path, availability);
     const json_t *objects = json_object_get(availability, "objects");
     if (code != CTL_OK) {
         json_decref(availability);

@@ -258,9 +258,9 @@ static void print_layout(const struct ctl *ctl, const json_t *status, const stru
     terminal_end_wrapping(&capture);
     if (layout->causes.is_bare)
         return;
-    if (detail == DETAIL_COUNTS) {
+    if (detail == DETAIL_COUNTS && count_rows(status, "services") > 0) {
         print_counts(status, "services");
-    } else {
+    } else if (count_rows(status, "services") > 0) {
         print_rows(ctl, status, "services", service_columns, detail < DETAIL_SERVICES);
         putchar('\n');
     }

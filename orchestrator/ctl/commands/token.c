@@ -153,7 +153,8 @@ static int add_to_file(const struct ctl *ctl, const char *line, bool *is_active)
         fprintf(stderr,
                 "This is not active yet: start or reload ephord with %s as http.tokens_file.\n",
                 file.path);
-    else if (code == CTL_OK && json_array_size(json_object_get(file.daemon, "controllers")) > 0)
+    else if (code == CTL_OK && json_array_size(json_object_get(file.daemon, "controllers")) > 0 &&
+             !token_file_is_shared(&file))
         fprintf(stderr, "Only this controller accepts it. Add this line on the others:\n%s\n",
                 line);
     token_file_close(&file);
@@ -283,7 +284,14 @@ static json_t *gather_tokens(struct token_file *file)
     FOR_EACH_JSON (row, lines)
         if (strcmp(json_text(row, "state"), "beyond the limit") == 0)
             json_array_append(tokens, row);
-    note_foreign(file->daemon);
+    if (!token_file_is_shared(file))
+        note_foreign(file->daemon);
+    FOR_EACH_JSON (controller, json_object_get(file->daemon, "shared")) {
+        FOR_EACH_JSON (row, json_object_get(controller, "tokens")) {
+            json_object_set(row, "controller", json_object_get(controller, "name"));
+            json_array_append(tokens, row);
+        }
+    }
     return json_pack("{s:O, s:b}", "tokens", tokens, "active", true);
 }
 

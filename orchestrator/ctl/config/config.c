@@ -94,7 +94,7 @@ static int roll_back(const struct ctl *ctl, int64_t number, const Ephor__Policy 
     if (code == CTL_OK)
         report_in_force(ctl, answer);
     if (code == CTL_OK && !ctl->is_json)
-        puts("The controllers' files were not changed: update them to match the active policy.");
+        puts("No file was changed: 'ephorctl config pull' writes those of this policy here.");
     json_decref(answer);
     return code;
 }
@@ -135,6 +135,9 @@ static const struct config_verb {
     {"apply",
      "apply [--yes] [--force] [--overwrite] [--skip-checks] [--no-failures] [--time-limit TIME]", 0,
      true, false, apply_config},
+    {"edit", "edit [FILE] [--yes] [--force] [--skip-checks] [--no-failures] [--time-limit TIME]", 1,
+     true, false, edit_config},
+    {"pull", "pull", 0, false, false, pull_config},
     {"history", "history [--consistent]", 0, false, true, show_config_history},
     {"rollback", "rollback [NUMBER] [--yes] [--force]", 1, true, false, rollback_config},
     {"gate", "gate NODE [FILE] | --program", 2, false, false, gate_config},
@@ -152,16 +155,23 @@ static bool are_failure_options_right(const struct ctl *ctl, const struct config
 {
     if (verb->run == check_config && ctl->wants_failures)
         return !ctl->skips_failures;
-    bool is_change = verb->run == diff_config || verb->run == apply_config;
+    bool is_change =
+        verb->run == diff_config || verb->run == apply_config || verb->run == edit_config;
     return !ctl->wants_failures && (!ctl->wants_exit_code || verb->run == diff_config) &&
            (is_change || (!ctl->skips_failures && ctl->time_limit_ms == 0));
+}
+
+static bool are_apply_options_right(const struct ctl *ctl, const struct config_verb *verb)
+{
+    return verb->run == apply_config ||
+           (!ctl->overwrites && (verb->run == edit_config || !ctl->skips_checks));
 }
 
 /* Does it compare with the daemon's own file, and is that on another machine? */
 static bool needs_file_there(const struct ctl *ctl, const struct config_verb *verb)
 {
-    bool is_own =
-        verb->run == apply_config || (verb->run == diff_config && ctl->operand_count == 1);
+    bool is_own = verb->run == apply_config || verb->run == edit_config ||
+                  verb->run == pull_config || (verb->run == diff_config && ctl->operand_count == 1);
     if (!is_own || !api_is_remote(ctl->server.address))
         return false;
     out_error("this command uses the file of that controller: run it there%s",
@@ -183,7 +193,7 @@ int run_config(const struct ctl *ctl)
         if (ctl->operand_count - 1 <= verb->operands_max &&
             (verb->may_ask || (!ctl->says_yes && !ctl->forces)) &&
             (verb->run == check_config || (ctl->place == NULL && ctl->config == NULL)) &&
-            (verb->run == apply_config || (!ctl->skips_checks && !ctl->overwrites)) &&
+            are_apply_options_right(ctl, verb) &&
             (verb->may_be_consistent || !ctl->is_consistent) &&
             (verb->run == show_config_history || !wants_rows(ctl)) && is_program_right(ctl, verb) &&
             are_failure_options_right(ctl, verb))

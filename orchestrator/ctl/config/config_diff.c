@@ -7,11 +7,13 @@
 #include "orchestrator/ctl/config/change_consequences.h"
 #include "orchestrator/ctl/config/change_details.h"
 #include "orchestrator/ctl/config/check_trials.h"
+#include "orchestrator/ctl/config/named_files.h"
 #include "orchestrator/ctl/config/policy_text.h"
 #include "orchestrator/ctl/failures/failures.h"
 #include "orchestrator/machine/policy/policy_diff.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/policy/policy_forms.h"
+#include "orchestrator/machine/policy/policy_pack.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -315,15 +317,26 @@ static bool is_outdated(const struct sides *sides)
             strcmp(expansion, digest_of_expansion(sides->digest)) != 0);
 }
 
-static void remind_of_files(const struct ctl *ctl, const char *path)
+/* A controller reads a secret only if its own file names it, and secrets are never in the log. */
+static void remind_of_secrets(const struct ctl *ctl, const struct sides *sides)
 {
     struct errbuf e;
-    json_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ELECTION_MS, &e);
-    if (json_array_size(json_object_get(cluster, "members")) > 1)
-        printf("Copy the change in %s, or in the files that it includes, to the other "
-               "controllers, which use the new policy already.\n",
-               path);
-    json_decref(cluster);
+    json_auto_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ELECTION_MS, &e);
+    if (json_array_size(json_object_get(cluster, "members")) <= 1)
+        return;
+    json_auto_t *named = named_files_list(sides->conf);
+    const ProtobufCBinaryData *fresh = conf_packed(sides->conf);
+    ProtobufCBinaryData old = policy_pack(sides->policy);
+    const char *path;
+    const json_t *setting;
+    json_object_foreach(named, path,
+                        setting) if (strstr(json_string_value(setting), "secret") != NULL &&
+                                     memmem(fresh->data, fresh->len, path, strlen(path)) != NULL &&
+                                     memmem(old.data, old.len, path, strlen(path)) == NULL)
+        out_line("The other controllers need the new secret %s: put it there, and run "
+                 "'ephorctl config pull' there.",
+                 path);
+    free(old.data);
 }
 
 /* The results never change the exit status. Returns JSON's null if they are not wanted. */
@@ -371,17 +384,26 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     json_decref(checks);
     json_decref(consequences);
     if (code == CTL_OK && differs && !ctl->is_json)
-        remind_of_files(ctl, sides->path);
+        remind_of_secrets(ctl, sides);
     json_decref(answer);
+    return code;
+}
+
+int apply_config_on(const struct ctl *ctl, const char *base)
+{
+    struct sides sides;
+    int code = open_sides(ctl, &sides);
+    if (code == CTL_OK && base != NULL && strcmp(base, sides.digest) != 0) {
+        out_error("somebody has changed the configuration in the meantime: repeat this command");
+        code = CTL_REFUSED;
+    }
+    if (code == CTL_OK)
+        code = apply(ctl, &sides);
+    close_sides(&sides);
     return code;
 }
 
 int apply_config(const struct ctl *ctl)
 {
-    struct sides sides;
-    int code = open_sides(ctl, &sides);
-    if (code == CTL_OK)
-        code = apply(ctl, &sides);
-    close_sides(&sides);
-    return code;
+    return apply_config_on(ctl, NULL);
 }

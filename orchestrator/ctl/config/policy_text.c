@@ -8,8 +8,6 @@
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 const struct conf_row *policy_text_find_row(const struct conf_index *index, const char *object,
                                             const char *setting)
@@ -127,20 +125,15 @@ void policy_text_write(const Ephor__Policy *policy, struct buf *out)
 
 bool policy_text_is_exact(const struct buf *text, const char *digest)
 {
-    char path[32], loaded[DIGEST_SIZE] = "", released[DIGEST_SIZE] = "";
+    char loaded[DIGEST_SIZE] = "", released[DIGEST_SIZE] = "";
     struct conf_report report;
     struct conf *conf = NULL;
-    int fd = memfd_create("policy", MFD_CLOEXEC);
     conf_report_init(&report);
-    text_format(path, sizeof(path), "/proc/self/fd/%d", fd);
-    if (fd >= 0 && write(fd, text->data, text->size) == (ssize_t)text->size)
-        conf_load_flags(path, CONF_ELSEWHERE, &conf, &report);
+    conf_load_text(text, &conf, &report);
     if (conf != NULL)
         policy_digest(conf_packed(conf), loaded);
     if (conf != NULL && !digest_matches(loaded, digest))
         policy_digest_in_form(conf_packed(conf), POLICY_FORM_0_4, released);
-    if (fd >= 0)
-        close(fd);
     conf_free(conf);
     conf_report_close(&report);
     return digest_matches(loaded, digest) || digest_matches(released, digest);

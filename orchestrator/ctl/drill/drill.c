@@ -66,6 +66,10 @@ static int choose_nodes(struct drill *d, const json_t *service)
     else if (d->home[0] == '\0')
         out_error("%s has no active member; 'ephorctl why %s' shows the reasons", d->service,
                   d->service);
+    else if (to == NULL && json_array_size(json_object_get(service, "members")) > 1)
+        out_error("%s is active on all its members, so it cannot move: to try the loss of one, "
+                  "run 'ephorctl drain NODE'",
+                  d->service);
     else if (to == NULL)
         out_error("%s has only one member: it cannot move", d->service);
     else if (target == NULL)
@@ -138,10 +142,9 @@ static int open_client(struct drill *d)
     return CTL_FAILED;
 }
 
-static int ask(const struct drill *d, const Ephor__Policy *policy)
+static int ask(const struct drill *d)
 {
-    char word[2 * NAME_SIZE], there[6 * NAME_SIZE], back[6 * NAME_SIZE], query[QUERY_SIZE],
-        span[32];
+    char word[2 * NAME_SIZE], there[6 * NAME_SIZE], back[6 * NAME_SIZE], query[QUERY_SIZE];
     const struct ctl *ctl = d->ctl;
     text_format(word, sizeof(word), "%s@%s", d->service, d->to);
     ctl_encode(there, sizeof(there), word);
@@ -162,11 +165,6 @@ static int ask(const struct drill *d, const Ephor__Policy *policy)
         if (d->probe.is_exempt)
             puts("It is exempt from the guarded ports, so clients may have a longer outage.\n"
                  "To measure theirs, run the drill on a client, with --server.");
-        for (size_t i = 0; i < policy->n_services; i++)
-            if (strcmp(policy->services[i]->name, d->service) == 0)
-                printf(
-                    "After each move Ephor makes no further automatic move for %s (hold_down).\n",
-                    text_from_duration(span, sizeof(span), policy->services[i]->hold_down_ms));
     }
     return ask_yes(ctl, "Drill it?") ? CTL_OK : CTL_FAILED;
 }
@@ -362,7 +360,7 @@ static int prepare(struct drill *d, const Ephor__Policy *policy)
     if (code != CTL_OK)
         return code;
     client_close(&d->client, nobody, NULL); /* nobody is tried while you think */
-    code = ask(d, policy);
+    code = ask(d);
     if (code == CTL_OK)
         code = drill_test_logins(d, last_entry(d));
     return code == CTL_OK ? judge_again(d) : code;

@@ -3,6 +3,7 @@
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/config/config.h"
 #include "orchestrator/ctl/nagios/icinga.h"
 
 #include <endian.h>
@@ -18,7 +19,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-enum { FILE_MAX_BYTES = 16 << 20, FILES_MAX = 20000 };
+enum { FILE_MAX_BYTES = 256 << 20, FILES_MAX = 20000 };
 
 struct import {
     struct nagios nagios;
@@ -279,6 +280,24 @@ static const char *find_failure(const struct ctl *ctl, const struct nagios *nagi
     return NULL;
 }
 
+/* The file stays, because an error in it is often quicker to correct than its source. */
+static int verify_result(const struct ctl *ctl, const struct buf *text)
+{
+    struct conf_report report;
+    struct conf *conf = NULL;
+    conf_report_init(&report);
+    int err = conf_load_text(text, &conf, &report);
+    const char *error = buf_string(&report.errors);
+    error += strcspn(error, ":");
+    if (err != ERR_OK)
+        out_error("Ephor cannot load the result, which has %u error%s; the first is in %s%.*s",
+                  report.error_count, report.error_count == 1 ? "" : "s",
+                  ctl->out != NULL ? ctl->out : "line", (int)strcspn(error, "\n"), error);
+    conf_report_close(&report);
+    conf_free(conf);
+    return err == ERR_OK ? CTL_OK : CTL_FAILED;
+}
+
 static int convert(const struct ctl *ctl, struct import *import)
 {
     struct buf text;
@@ -300,6 +319,8 @@ static int convert(const struct ctl *ctl, struct import *import)
     }
     if (code == CTL_OK)
         report_result(ctl, import);
+    if (code == CTL_OK)
+        code = verify_result(ctl, &text);
     buf_close(&text);
     return code;
 }

@@ -1,5 +1,6 @@
 /* What Nagios' configuration becomes: a node for each host, and for each service on a host one with
  * that member. Checks that are the same are written once. */
+#include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/nagios/import.h"
@@ -7,7 +8,7 @@
 #include <string.h>
 
 enum {
-    CHECKS_MAX = 10000, /* as many as ephor.conf(5) takes */
+    CHECKS_MAX = 100000, /* as many as ephor.conf(5) takes */
     SERVICES_MAX = 100000,
     LABELS_MAX = 32, /* of each object */
     ALIAS_MAX = 159,
@@ -66,6 +67,7 @@ static const char *add_check(struct writer *w, const struct nagios_definition *h
             entry = nagios_add(w->nagios, &w->bodies, buf_string(&body));
         else
             entry = nagios_find(&w->bodies, buf_string(&body));
+        w->nagios->is_incomplete |= entry == NULL;
         if (entry == NULL)
             nagios_note(w->nagios, &of->place, "left out: more than %d checks", CHECKS_MAX);
         else if (entry->value == NULL)
@@ -97,7 +99,9 @@ static const char *host_in(struct nagios *nagios, const char *address)
 static void name_host(struct writer *w, struct nagios_definition *host)
 {
     const char *name = nagios_get(host, "host_name"), *address = nagios_get(host, "address");
-    host->slug = nagios_take_name(w->nagios, &w->nodes, name);
+    char wanted[NAME_SIZE];
+    name_from_host(wanted, name);
+    host->slug = nagios_take_slug(w->nagios, &w->nodes, wanted);
     host->address = address != NULL ? address : name;
     if (conf_format_flaw(CONF_TYPE_HOST, host->address) == NULL)
         return;
@@ -190,6 +194,7 @@ static void name_service(struct writer *w, struct nagios_assignment *a)
     }
     if (w->services.count == SERVICES_MAX) {
         nagios_note(w->nagios, place, "left out: more than %d services", SERVICES_MAX);
+        w->nagios->is_incomplete = true;
         return;
     }
     a->check = add_check(w, a->host, a->service);

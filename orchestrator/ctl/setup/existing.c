@@ -95,6 +95,14 @@ static bool compare(const struct ctl *ctl, const struct plan *plan, const struct
                   ctl->config, node->node, node->user, node->host, node->port);
         follows = false;
     }
+    for (const struct plan_url *url = plan->urls; url < plan->urls + plan->url_count; url++) {
+        if (has_entry(doc, "checks", "url", url->url))
+            continue;
+        out_error("%s has no check of %s: run 'ephorctl config edit', and add to the checks: %s : "
+                  "{ url = \"%s\"; };",
+                  ctl->config, url->url, url->name, url->url);
+        follows = false;
+    }
     return follows;
 }
 

@@ -3,6 +3,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/base/url.h"
 #include "orchestrator/config/builder/build.h"
+#include "orchestrator/config/syntax/file_set.h"
 #include "orchestrator/ctl/setup/node_edit.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/sys/pki/pki_file.h"
@@ -167,9 +168,15 @@ static int write_settings(const struct https_plan *plan, const struct buf *old, 
 /* Returns the new configuration, or NULL after it has printed the error. */
 static struct conf *carry_out(const struct ctl *ctl, const struct https_plan *plan)
 {
+    static const char head[] = "# These settings belong to this controller alone.\n";
     struct errbuf e;
     struct buf old;
-    int err = file_read(plan->file, &system_bytes, &old, &e);
+    buf_init(&old, sizeof(head));
+    buf_text(&old, head);
+    int err = access(plan->file, F_OK) == 0 ? ERR_OK : system_create(plan->file, 0644, &old, &e);
+    buf_close(&old);
+    if (err == ERR_OK)
+        err = file_read(plan->file, &system_bytes, &old, &e);
     if (err == ERR_OK && plan->needs_certificate)
         err = write_certificate(plan, &e);
     if (err == ERR_OK)
@@ -198,7 +205,10 @@ int https_set_up(const struct ctl *ctl, const char *host, struct conf **conf,
                  struct https_site *site)
 {
     const struct conf_value *http = conf_doc_map(&(*conf)->doc, "http");
-    struct https_plan plan = {.file = http == NULL ? ctl->config : http->file->name};
+    char own[PATH_MAX];
+    struct https_plan plan = {.file = http == NULL
+                                          ? system_sibling(own, ctl->config, CONF_LOCAL_FILE)
+                                          : http->file->name};
     if (!make_plan(&plan, host, conf_local(*conf)))
         return CTL_USAGE;
     if (plan.count > 0) {

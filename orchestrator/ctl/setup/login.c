@@ -31,7 +31,7 @@ bool login_set_user(struct login *login, const char *user)
 
 bool login_parse(struct login *login, const char *name, const char *address)
 {
-    const char *flaw = conf_format_flaw(CONF_TYPE_NAME, name);
+    const char *flaw = conf_format_flaw(CONF_TYPE_DOTTED_NAME, name);
     if (flaw != NULL) {
         out_error("'%s' %s", name, flaw);
         return false;

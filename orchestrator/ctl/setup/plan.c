@@ -2,8 +2,10 @@
 
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/lease_name.h"
+#include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
+#include "orchestrator/ctl/setup/host_list.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/ctl/setup/tie_breaker.h"
 #include "orchestrator/sys/net/neighbour_packet.h"
@@ -74,21 +76,90 @@ static bool add_node(struct plan *plan, const char *text)
     return true;
 }
 
-/* A host name alone gives the node its first label as a name. */
-static bool add_listed_node(struct plan *plan, char *line)
+static bool is_name_taken(const struct plan *plan, const char *name)
 {
-    char named[ANSWER_SIZE];
-    line += strspn(line, " \t");
-    size_t size = strcspn(line, "#");
-    while (size > 0 && strchr(" \t\r", line[size - 1]) != NULL)
-        size--;
-    line[size] = '\0';
-    if (size == 0)
+    bool is_taken = strcmp(name, "ping") == 0 || strcmp(name, "host") == 0;
+    for (int i = 0; i < plan->node_count; i++)
+        is_taken |= strcmp(plan->nodes[i].node, name) == 0;
+    for (int i = 0; i < plan->url_count; i++)
+        is_taken |= strcmp(plan->urls[i].name, name) == 0;
+    return is_taken;
+}
+
+static bool add_url(struct plan *plan, const struct listed_host *listed)
+{
+    char host[ANSWER_SIZE];
+    struct plan_url *url = &plan->urls[plan->url_count];
+    const char *flaw = conf_format_flaw(CONF_TYPE_DOTTED_NAME, listed->name);
+    if (!plan->only_monitors || plan->url_count == PLAN_NODES_MAX)
+        out_error("setup takes up to %d URLs, and only with --monitor", PLAN_NODES_MAX);
+    else if ((!text_starts_with(listed->address, "http://") &&
+              !text_starts_with(listed->address, "https://")) ||
+             !text_url_host(host, sizeof(host), listed->address))
+        out_error("'%s' is not a URL such as https://shop.example/", listed->address);
+    else if (flaw != NULL)
+        out_error("'%s' %s", listed->name, flaw);
+    else
+        return text_copy(url->name, sizeof(url->name), listed->name) &&
+               text_copy(url->url, sizeof(url->url), listed->address) && ++plan->url_count > 0;
+    return false;
+}
+
+static bool add_listed(struct plan *plan, struct host_list *list, const char *line)
+{
+    struct listed_host listed;
+    char named[2 * LISTED_SIZE];
+    if (!host_list_read_line(list, line, &listed))
         return true;
-    if (strpbrk(line, "= \t") != NULL || conf_format_is_ip(line))
-        return add_node(plan, line);
-    text_format(named, sizeof(named), "%.*s=%s", (int)strcspn(line, ".:"), line, line);
-    return add_node(plan, named);
+    if (listed.is_url)
+        return add_url(plan, &listed);
+    text_format(named, sizeof(named), "%s=%s", listed.name, listed.address);
+    for (int i = 0; i < plan->node_count; i++) /* An inventory repeats a host in each group. */
+        if (listed.is_unnamed && strcmp(plan->nodes[i].node, listed.name) == 0)
+            return true;
+    if (!add_node(plan, named))
+        return false;
+    plan->is_unnamed[plan->node_count - 1] = listed.is_unnamed;
+    return true;
+}
+
+static bool add_target(struct plan *plan, const char *text)
+{
+    return add_listed(plan, &(struct host_list){.skips_section = false}, text);
+}
+
+/* A host is named by its first label if that tells it from the others. */
+static void shorten_names(struct plan *plan)
+{
+    char label[NAME_SIZE], other[NAME_SIZE];
+    for (int i = 0; i < plan->node_count; i++) {
+        char *name = plan->nodes[i].node;
+        text_format(label, sizeof(label), "%.*s", (int)strcspn(name, "."), name);
+        bool is_enough = plan->is_unnamed[i] && text_is_name(label);
+        for (int k = 0; k < plan->node_count && is_enough; k++) {
+            const char *rival = plan->nodes[k].node;
+            text_format(other, sizeof(other), "%.*s", (int)strcspn(rival, "."), rival);
+            is_enough = k == i || strcmp(label, other) != 0;
+        }
+        if (is_enough)
+            text_copy(name, NAME_SIZE, label);
+    }
+}
+
+/* Several URLs of one host differ by their paths. */
+static void name_urls(struct plan *plan)
+{
+    int count = plan->url_count;
+    for (plan->url_count = 0; plan->url_count < count; plan->url_count++) {
+        struct plan_url *url = &plan->urls[plan->url_count];
+        char name[NAME_SIZE];
+        name_from_text(name, strstr(url->url, "://"));
+        for (int number = 1; is_name_taken(plan, url->name); number++)
+            if (number == 1)
+                text_copy(url->name, sizeof(url->name), name);
+            else
+                text_format(url->name, sizeof(url->name), "%.40s-%d", name, number);
+    }
 }
 
 static bool read_node_list(struct plan *plan, const char *path)
@@ -97,16 +168,18 @@ static bool read_node_list(struct plan *plan, const char *path)
                                    .flags = FILE_MAY_BE_EMPTY | FILE_MAY_BE_PIPE};
     struct buf text;
     struct errbuf e;
+    struct host_list list = {.skips_section = false};
     int err = file_read(path, &kind, &text, &e);
     char *rest = text.size == 0 ? NULL : text.data;
     if (err == ERR_OK && rest != NULL)
         charset_end_lines(rest);
     for (int number = 1; err == ERR_OK && rest != NULL; number++)
-        if (!add_listed_node(plan, strsep(&rest, "\n")))
+        if (!add_listed(plan, &list, strsep(&rest, "\n")))
             err = err_set(&e, ERR_INVALID,
-                          "%s:%d: this line cannot be used; each has NAME ADDRESS, or a host name",
+                          "%s:%d: this line cannot be used; each has a host name, an address, NAME "
+                          "ADDRESS, or a URL",
                           path, number);
-    if (err == ERR_OK && plan->node_count == 0)
+    if (err == ERR_OK && plan->node_count + plan->url_count == 0)
         err = err_set(&e, ERR_INVALID, "%s names no node", path);
     if (err != ERR_OK)
         out_error("%s", e.text);
@@ -248,24 +321,30 @@ static bool read_options(struct plan *plan, const struct texts *options, answer_
 static bool ask_nodes(struct plan *plan)
 {
     enum asked asked = ASKED_TAKEN;
-    puts(plan->only_monitors ? "The machines to monitor, as NAME=ADDRESS or NAME=USER@ADDRESS. An "
-                               "empty line ends the list."
+    puts(plan->only_monitors ? "The web sites and machines to monitor: a URL, a host name, or "
+                               "NAME=USER@ADDRESS.\nAn empty line ends the list."
                              : "The machines that run it, as NAME=ADDRESS, the preferred one "
                                "first; NAME=USER@ADDRESS if\n"
                                "root may not log in. An empty line ends the list.");
     while (asked != ASKED_ENDED && count_free_nodes(plan) > 0 &&
-           (asked == ASKED_TAKEN || plan->node_count == 0))
-        asked = ask(plan, "  Node", NULL, add_node);
+           (asked == ASKED_TAKEN || plan->node_count + plan->url_count == 0))
+        asked = ask(plan, "  Node", NULL, plan->only_monitors ? add_target : add_node);
     return asked != ASKED_ENDED;
 }
 
-static bool read_nodes(const struct setup_options *given, bool asks, struct plan *plan)
+static bool read_nodes(const struct ctl *ctl, bool asks, struct plan *plan)
 {
+    const struct setup_options *given = &ctl->setup;
     struct login usual = {.user = "root"};
     if (!login_set_user(&usual, given->user) ||
         !(asks ? ask_nodes(plan) : read_options(plan, &given->nodes, add_node)) ||
         (given->nodes_file != NULL && !read_node_list(plan, given->nodes_file)))
         return false;
+    for (int i = 0; i < ctl->operand_count; i++)
+        if (!add_target(plan, ctl->operands[i]))
+            return false;
+    shorten_names(plan);
+    name_urls(plan);
     for (struct login *node = plan->nodes; node < plan->nodes + plan->node_count; node++) {
         if (node->user[0] == '\0')
             text_copy(node->user, sizeof(node->user), usual.user);
@@ -294,7 +373,7 @@ static bool read_service(const struct ctl *ctl, bool asks, struct plan *plan)
     if (asks)
         puts("This sets up a service with failover. To only monitor machines, add --monitor.");
     if (!read_one(plan, given->service, asks ? "Name of the service" : NULL, "web", set_service) ||
-        !read_nodes(given, asks, plan))
+        !read_nodes(ctl, asks, plan))
         return false;
     return read_one(plan, given->reach, asks && given->reach == NULL ? reach_explain() : NULL,
                     "lan", reach_set) &&
@@ -322,7 +401,14 @@ static bool read_mail(const struct setup_options *given, bool asks, struct plan 
 
 bool plan_needs_questions(const struct ctl *ctl)
 {
-    return ctl->setup.nodes.count == 0 && ctl->setup.nodes_file == NULL;
+    return ctl->setup.nodes.count == 0 && ctl->setup.nodes_file == NULL &&
+           (ctl->operand_count == 0 || plan_has_bundle(ctl));
+}
+
+bool plan_has_bundle(const struct ctl *ctl)
+{
+    return ctl->operand_count > 0 &&
+           (!ctl->setup.only_monitors || strstr(ctl->operands[0], ".bundle") != NULL);
 }
 
 bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan)
@@ -333,7 +419,7 @@ bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan)
         out_error("there is no terminal to ask on; name the nodes with options, for "
                   "example:\n  ephorctl setup --node web1=192.0.2.11 --node web2=192.0.2.12 --vip "
                   "192.0.2.100 --restart 'systemctl restart nginx', or: ephorctl setup --monitor "
-                  "--nodes-from FILE");
+                  "URL|HOST...");
         return false;
     }
     if (!plan->only_monitors)
@@ -343,7 +429,7 @@ bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan)
         out_error("--monitor sets up no service: remove it, or the options that describe one");
         return false;
     }
-    return read_nodes(given, asks, plan) && read_mail(given, asks, plan);
+    return read_nodes(ctl, asks, plan) && read_mail(given, asks, plan);
 }
 
 static bool set_gateway(struct plan *plan, const char *answer)

@@ -15,6 +15,11 @@ struct plan {
     char service[ANSWER_SIZE];
     struct login nodes[PLAN_NODES_MAX]; /* the preferred one first */
     int node_count;
+    bool is_unnamed[PLAN_NODES_MAX]; /* The name of that node was made of its address. */
+    struct plan_url {
+        char name[NAME_SIZE], url[ANSWER_SIZE];
+    } urls[PLAN_NODES_MAX];
+    int url_count;
     char vip[ANSWER_SIZE];       /* "": none */
     char interface[ANSWER_SIZE]; /* "": the nodes are asked */
     char check[ANSWER_SIZE];     /* a URL with $ADDRESS$, a port, or "postgres" */
@@ -36,6 +41,9 @@ struct plan {
 
 /* Returns true unless options name the nodes. */
 bool plan_needs_questions(const struct ctl *ctl);
+
+/* Is the operand a bundle? With --monitor, operands are URLs and hosts. */
+bool plan_has_bundle(const struct ctl *ctl);
 
 /* False: the error was printed. */
 bool plan_read(const struct ctl *ctl, bool asks, struct plan *plan);

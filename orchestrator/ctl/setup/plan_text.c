@@ -140,7 +140,7 @@ static void put_head(const struct ctl *ctl, const char *name, const struct usual
                      struct buf *out)
 {
     buf_format(out,
-               "# Written by ephorctl setup. Edit it as you like, then run: ephorctl config apply\n"
+               "# Written by ephorctl setup. To change it, run: ephorctl config edit\n"
                "# All settings: man ephor.conf\nname = \"%s\";\n"
                "include = [ \"" CONF_PARTS_DIR "/*.conf\" ];\n",
                name);
@@ -205,8 +205,28 @@ static const char monitoring[] =
     "  host : { use = [ \"everywhere\" ]; type = \"host\"; timeout = \"10s\";\n"
     "    # exclude = [ \"/mnt/*\", \"fwupd-refresh.service\" ];\n"
     "    # items = ( { match = \"/srv\"; warning = \"90\"; critical = \"98\"; } );\n"
-    "  };\n"
-    "};\n";
+    "    # overrides = ( { select = [ \"db1\" ]; items = ( { match = \"memory\"; warning = \"96\"; "
+    "} ); } );\n"
+    "  };\n";
+
+static void put_monitoring(const struct plan *plan, struct buf *out)
+{
+    buf_text(out, plan->node_count > 0 ? monitoring : "\nchecks : {\n");
+    if (plan->url_count > 0)
+        buf_text(
+            out,
+            "  # Each of these runs by itself, follows redirects, and watches its certificate.\n");
+    for (const struct plan_url *url = plan->urls; url < plan->urls + plan->url_count; url++) {
+        char text[2 * ANSWER_SIZE], *end = text;
+        for (const char *c = url->url; *c != '\0'; c++) /* A single '$' begins a macro. */
+            end = *c == '$' ? stpcpy(end, "$$") : mempcpy(end, c, 1);
+        *end = '\0';
+        buf_format(out, "  %s : {", url->name);
+        put_setting(out, "url", text);
+        buf_text(out, " };\n");
+    }
+    buf_text(out, "};\n");
+}
 
 static void put_receiver(const struct plan *plan, struct buf *out)
 {
@@ -220,15 +240,18 @@ static void put_receiver(const struct plan *plan, struct buf *out)
 
 void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
 {
-    const struct usual_login usual = {plan->nodes[0].user, 22, plan->nodes[0].uses_sudo};
+    const struct usual_login usual = {plan->node_count > 0 ? plan->nodes[0].user : "root", 22,
+                                      plan->nodes[0].uses_sudo};
     put_head(ctl, plan->only_monitors ? "monitoring" : plan->service, &usual, out);
-    buf_text(out,
-             "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
-    for (int i = 0; i < plan->node_count; i++)
-        node_edit_write(out, &plan->nodes[i], &usual, "\n");
-    buf_text(out, "};\n");
+    if (plan->node_count > 0) {
+        buf_text(out,
+                 "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
+        for (int i = 0; i < plan->node_count; i++)
+            node_edit_write(out, &plan->nodes[i], &usual, "\n");
+        buf_text(out, "};\n");
+    }
     if (plan->only_monitors)
-        buf_text(out, monitoring);
+        put_monitoring(plan, out);
     else
         put_guarding(plan, out);
     if (plan->mail[0] != '\0')

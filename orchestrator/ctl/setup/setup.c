@@ -323,7 +323,7 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
                    path, name, name);
     }
     json_decref(cluster);
-    if (ctl->operand_count > 0)
+    if (plan_has_bundle(ctl))
         printf("  delete %s: it contains private keys\n", ctl->operands[0]);
     print_page_url(local);
     if (policy->n_vips > 0)
@@ -332,7 +332,8 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
                : policy->n_replications > 0 ? "  try a move:        ephorctl switchover %s\n"
                                             : "  test a failover:   ephorctl drill %s\n",
                policy->services[policy->vips[0]->service]->name);
-    if (ctl->setup.only_monitors && policy->n_nodes > 0)
+    if (ctl->setup.only_monitors && policy->n_nodes > 0 &&
+        policy->nodes[0]->transport == EPHOR__TRANSPORT__SSH)
         printf("  find more checks:  ephorctl node inspect %s\n", policy->nodes[0]->name);
     if (policy->n_receivers > 0)
         printf("  test a receiver:   ephorctl notify test %s\n", policy->receivers[0]->name);
@@ -401,7 +402,7 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
         code = send_bundles(&ctl, plan, conf, &changes);
     if (code == CTL_OK)
         code = start_await_services(&ctl);
-    if (code == CTL_OK && ctl.operand_count > 0 && !verify_joined_tie_breaker(&ctl))
+    if (code == CTL_OK && plan_has_bundle(&ctl) && !verify_joined_tie_breaker(&ctl))
         code = CTL_FAILED;
     if (code != CTL_OK)
         return code;
@@ -413,7 +414,7 @@ static int start(const struct ctl *given, const struct plan *plan, const struct 
 static int set_up(const struct ctl *ctl, struct plan *plan)
 {
     bool is_new = !exists(ctl->config);
-    int code = ctl->operand_count > 0 ? join(ctl) : configure(ctl, plan);
+    int code = plan_has_bundle(ctl) ? join(ctl) : configure(ctl, plan);
     if (code != CTL_OK)
         return code;
     if (ctl->is_dry_run) {
@@ -436,8 +437,12 @@ int run_setup(const struct ctl *given)
     struct ctl ctl = *given;
     if (!is_for_this_machine(given))
         return CTL_USAGE;
-    if (ctl.operand_count > 0 && (!plan_needs_questions(&ctl) || ctl.setup.controllers.count > 0)) {
+    if (plan_has_bundle(&ctl) && (!plan_needs_questions(&ctl) || ctl.setup.controllers.count > 0)) {
         out_error("a bundle already describes the cluster: remove --node and --controller");
+        return CTL_USAGE;
+    }
+    if (plan_has_bundle(&ctl) && ctl.operand_count > 1) {
+        out_error("name one bundle; to monitor URLs or hosts, add --monitor");
         return CTL_USAGE;
     }
     if (ctl.setup.sends_bundles && ctl.setup.controllers.count == 0 &&

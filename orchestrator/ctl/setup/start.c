@@ -76,7 +76,9 @@ static bool try_checks(const struct ctl *ctl, const struct conf *conf)
     json_decref(check_trials_run(ctl, conf, &trials, START_MS));
     if (trials.count > 0 && trials.passed == 0)
         out_error("the service works on no node, so ephord was not started: start the service or "
-                  "correct the check in %s, and repeat this command",
+                  "correct the check in %s, and repeat this command. Each node is checked at its "
+                  "own address: a service that listens only on the shared one, as is usual with "
+                  "Keepalived, has to listen on that, too",
                   ctl->config);
     return trials.count == 0 || trials.passed > 0;
 }

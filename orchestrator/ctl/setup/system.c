@@ -69,6 +69,27 @@ int system_replace(const char *path, const struct buf *bytes, struct errbuf *e)
     return err;
 }
 
+int system_create(const char *path, mode_t mode, const struct buf *bytes, struct errbuf *e)
+{
+    char dir[PATH_MAX];
+    for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
+        text_format(dir, sizeof(dir), "%.*s", (int)(slash - path), path);
+        if (access(dir, F_OK) != 0 && (mkdir(dir, 0755) != 0 || chmod(dir, 0755) != 0))
+            return fail("make", dir, e);
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return fail("write", path, e);
+    errno = ENOSPC; /* of a short write */
+    bool is_done = write(fd, buf_string(bytes), bytes->size) == (ssize_t)bytes->size &&
+                   fchmod(fd, mode) == 0 && fsync(fd) == 0;
+    int err = is_done ? ERR_OK : fail("write", path, e);
+    close(fd);
+    if (!is_done)
+        unlink(path);
+    return err;
+}
+
 const char *system_sibling(char path[PATH_MAX], const char *other, const char *name)
 {
     size_t size = strlen(other);

@@ -18,6 +18,9 @@ extern const struct file_kind system_bytes, system_text;
 /* Replace the content of a file at once. Its owner, its mode and a symbolic link to it stay. */
 int system_replace(const char *path, const struct buf *bytes, struct errbuf *e);
 
+/* Makes a file that does not exist yet, with this very mode, and the directories that it needs. */
+int system_create(const char *path, mode_t mode, const struct buf *bytes, struct errbuf *e);
+
 /* The path of `name` in the directory that contains `other`. */
 const char *system_sibling(char path[PATH_MAX], const char *other, const char *name);
 

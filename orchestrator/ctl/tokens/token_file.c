@@ -53,6 +53,11 @@ bool token_file_is_used(const struct token_file *file)
              strcmp(one, other) == 0));
 }
 
+bool token_file_is_shared(const struct token_file *file)
+{
+    return json_object_get(file->daemon, "shared") != NULL;
+}
+
 bool token_file_is_read(const struct token_file *file)
 {
     return file->daemon != NULL &&

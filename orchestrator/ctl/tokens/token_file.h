@@ -25,7 +25,8 @@ void token_file_close(struct token_file *file);
 
 void token_file_ask(struct token_file *file); /* It silently renews file->daemon. */
 bool token_file_is_used(const struct token_file *file);
-bool token_file_is_read(const struct token_file *file); /* in its present state */
+bool token_file_is_shared(const struct token_file *file); /* Its tokens work on all controllers. */
+bool token_file_is_read(const struct token_file *file);   /* in its present state */
 int token_file_await_reading(struct token_file *file);
 
 /* Keeps other commands from changing the file, and creates it if necessary. Returns a descriptor

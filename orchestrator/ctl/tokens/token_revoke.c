@@ -87,11 +87,15 @@ static void await_reports(struct token_file *file)
 static json_t *add_foreign(const struct token_file *file, json_t *revoked)
 {
     json_t *spared = json_array();
-    FOR_EACH_JSON (controller, list_controllers(file)) {
+    json_auto_t *controllers = json_array();
+    json_array_extend(controllers, (json_t *)(uintptr_t)list_controllers(file));
+    if (token_file_is_used(file)) /* The log also knows the tokens of those that are away. */
+        json_array_extend(controllers, json_object_get(file->daemon, "shared"));
+    FOR_EACH_JSON (controller, controllers) {
         FOR_EACH_JSON (row, json_object_get(controller, "tokens")) {
             bool has_id = has_text(row, "id", file->name);
             if ((!has_id && !has_text(row, "name", file->name)) || contains(revoked, row) ||
-                !has_text(row, "state", "valid"))
+                contains(spared, row) || !has_text(row, "state", "valid"))
                 continue;
             json_object_set(row, "controller", json_object_get(controller, "name"));
             json_array_append(has_id || file->ctl.wants_all ? revoked : spared, row);

@@ -158,10 +158,10 @@ const char *labels_find_alias(const struct label_index *labels, const char *grou
     return find_line(labels, group, name, ".alias");
 }
 
-static void find_label(const void *data, const char *name, char value[LABEL_SIZE])
+static void find_label(const char *words, const char *name, char value[LABEL_SIZE])
 {
     size_t size = strlen(name);
-    for (const char *word = data; *word != '\0'; word += strspn(word, " ")) {
+    for (const char *word = words; *word != '\0'; word += strspn(word, " ")) {
         size_t length = strcspn(word, " ");
         if (strncmp(word, name, size) == 0 && word[size] == '=')
             text_format(value, LABEL_SIZE, "%.*s", (int)(length - size - 1), word + size + 1);
@@ -169,10 +169,33 @@ static void find_label(const void *data, const char *name, char value[LABEL_SIZE
     }
 }
 
+static bool is_label(const struct label_index *labels, const char *name)
+{
+    char value[LABEL_SIZE] = "";
+    for (size_t i = 0; i < labels->count && value[0] == '\0'; i++)
+        find_label(labels->lines[i] + strlen(labels->lines[i]) + 1, name, value);
+    return value[0] != '\0';
+}
+
+struct selected {
+    const struct label_index *labels;
+    const char *name, *words;
+};
+
+static void find_label_or_name(const void *data, const char *name, char value[LABEL_SIZE])
+{
+    const struct selected *object = data;
+    if (strcmp(object->name, name) == 0 && !object->labels->ignores_names &&
+        !is_label(object->labels, name))
+        text_copy(value, LABEL_SIZE, SELECTOR_NAMED);
+    find_label(object->words, name, value);
+}
+
 bool labels_match(const struct label_index *labels, enum labelled kind, const char *name,
                   const struct selector *selector)
 {
-    return selector_matches(selector, find_label, labels_of(labels, kind, name));
+    return selector_matches(selector, find_label_or_name,
+                            &(struct selected){labels, name, labels_of(labels, kind, name)});
 }
 
 bool labels_match_either(const struct label_index *labels, const struct core *core, int32_t service,

@@ -8,6 +8,8 @@
 #include <protobuf-c/protobuf-c.h>
 #include <stddef.h>
 
+enum { RULES_NAMES = 18 };
+
 enum labelled { LABELLED_NODE, LABELLED_SERVICE };
 
 struct label_index { /* all zero: there are none */
@@ -15,6 +17,7 @@ struct label_index { /* all zero: there are none */
     char **lines; /* in text, sorted */
     size_t count;
     bool has_labels;
+    bool ignores_names; /* as selectors do before RULES_NAMES; set it after loading */
 };
 
 /* Replaces all by those in the source of a policy. */

@@ -96,6 +96,7 @@ void tokens_work(struct quorum *q)
     if (t->known.count > logged->count && !t->is_proposed && q->leader != 0 &&
         q->machine.core != NULL && q->machine.core->rules >= RULES_REVOCATIONS)
         propose(q);
+    token_sharing_work(q);
 }
 
 static void note_marked(struct quorum *q)
@@ -108,6 +109,7 @@ static void note_marked(struct quorum *q)
             keys[count++] = token_key(&q->callers.tokens[i]);
     revocations_add(&q->tokens.known, keys, count);
     free(keys);
+    q->token_sharing.is_compared = false;
     drop_report(q);
 }
 
@@ -137,7 +139,7 @@ Ephor__AccessReport *tokens_report(struct quorum *q)
     for (int role = TOKEN_ADMIN; role >= TOKEN_READ; role--) {
         for (uint32_t i = 0; i < q->callers.token_count && !report.has_more; i++) {
             struct token *token = &q->callers.tokens[i];
-            if ((int)token->role != role || token->is_revoked ||
+            if ((int)token->role != role || token->is_revoked || token->is_shared ||
                 revocations_have(&q->machine.revocations, token_key(token)))
                 continue;
             report.has_more = report.n_tokens == TOKENS_REPORTED_MAX;

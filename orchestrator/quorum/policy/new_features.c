@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/policy/new_features.h"
 
 #include "orchestrator/base/lease_name.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/carrier.h"
 #include "orchestrator/core/service_settings.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -38,23 +39,26 @@ static const char *find_new_vip_feature(const Ephor__Vip *vip)
     return vip->ports != NULL ? "the ports of a VIP" : NULL;
 }
 
-static bool follows_routes(const ProtobufCBinaryData *bytes)
+static const char *find_feature_of_0_5(const ProtobufCBinaryData *bytes)
 {
     struct policy_counts counts;
     Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    bool has_one = false;
+    const char *feature = NULL;
+    for (size_t i = 0; policy != NULL && i < policy->n_nodes; i++)
+        if (!text_is_name(policy->nodes[i]->name))
+            feature = "a name with a dot";
     for (size_t i = 0; policy != NULL && i < policy->n_vips; i++)
-        has_one |= lease_follows_route(policy->vips[i]->interface);
+        if (lease_follows_route(policy->vips[i]->interface))
+            feature = "a VIP without an interface";
     ephor__policy__free_unpacked(policy, NULL);
-    return has_one;
+    return feature;
 }
 
 const char *new_features_find(const ProtobufCBinaryData *bytes, uint32_t rules)
 {
-    if (rules < RULES_CARRIER && follows_routes(bytes))
-        return "a VIP without an interface";
-    if (rules >= RULES_SOURCE)
-        return NULL;
+    const char *newest = rules < RULES_CARRIER ? find_feature_of_0_5(bytes) : NULL;
+    if (newest != NULL || rules >= RULES_SOURCE)
+        return newest;
     if (bytes->len > POLICY_PLAIN_MAX)
         return "a policy of this size";
     if (has_share(bytes))

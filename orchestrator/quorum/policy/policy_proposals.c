@@ -232,12 +232,13 @@ static bool is_of_old(const struct quorum *q, const Ephor__PolicyOffer *offer,
     const struct undone_search search = {.file = &q->offers.policy->bytes,
                                          .base = (int32_t)(past - history->policies)};
     bool has_names = undone_changes_find(&q->machine, &search, changes) != NULL;
-    text_format(text, ERR_TEXT_SIZE,
-                "the file contains policy %llu, which was replaced%s%s: update the file ('ephorctl "
-                "config show' prints the active policy), or return to it with 'ephorctl config "
-                "rollback %llu'",
-                (unsigned long long)past->index, has_names ? ", and would " : "", changes,
-                (unsigned long long)past->index);
+    text_format(
+        text, ERR_TEXT_SIZE,
+        "the file contains policy %llu, which was replaced%s%s: update the file with 'ephorctl "
+        "config pull', or return to it with 'ephorctl config "
+        "rollback %llu'",
+        (unsigned long long)past->index, has_names ? ", and would " : "", changes,
+        (unsigned long long)past->index);
     return true;
 }
 
@@ -289,14 +290,14 @@ static bool undoes_changes(const struct quorum *q, const Ephor__PolicyOffer *off
     if (undone - q->machine.history.policies <= search.base)
         text_format(text, ERR_TEXT_SIZE,
                     "the file would %s: it looks like a backup from before policy %llu (by %s); if "
-                    "it is one, copy the current files here, also those in conf.d; if you mean "
+                    "it is one, run 'ephorctl config pull'; if you mean "
                     "this edit, run 'ephorctl config apply --overwrite'",
                     changes, (unsigned long long)undone->index, undone->author);
     else
         text_format(
             text, ERR_TEXT_SIZE,
-            "the file would %s: it is older than policy %llu (by %s); copy the current files "
-            "here, also those in conf.d, reload, and repeat your edit; to undo these changes "
+            "the file would %s: it is older than policy %llu (by %s); run 'ephorctl config pull', "
+            "and repeat your edit; to undo these changes "
             "on purpose, run 'ephorctl config apply --overwrite'",
             changes, (unsigned long long)undone->index, undone->author);
     return true;

@@ -194,6 +194,26 @@ void get_policy(struct context *c)
     }
 }
 
+/* The answer has only the digest if no controller has stored the files of the active policy. */
+void get_files(struct context *c)
+{
+    struct machine *machine = &c->routes->feed->machine;
+    Ephor__StoredFiles none = EPHOR__STORED_FILES__INIT;
+    if (!actions_are_open_to(c->routes, c->request, c->handler))
+        return;
+    if (machine->core == NULL) {
+        context_error(c, 503, "unavailable", "there is no policy yet");
+        return;
+    }
+    const Ephor__StoredFiles *stored = stored_files_find(&machine->files, machine->policy_digest);
+    none.digest = machine->policy_digest;
+    stored = stored == NULL ? &none : stored;
+    char *room = buf_reserve(&c->body, ephor__stored_files__get_packed_size(stored));
+    if (room != NULL)
+        buf_commit(&c->body, ephor__stored_files__pack(stored, (uint8_t *)room));
+    context_send(c, 200, "application/x-protobuf");
+}
+
 void get_journal(struct context *c)
 {
     const char *object = http_query(c->request, "object");

@@ -86,6 +86,33 @@ static void write_controller(struct jsonw *w, const struct feed *feed,
     jsonw_object_end(w);
 }
 
+/* The list also has the tokens of controllers that are away or removed. */
+static void write_shared(struct jsonw *w, const struct feed *feed, const char *name)
+{
+    const struct token_lists *all = &feed->machine.token_lists;
+    jsonw_array(w, "shared");
+    for (size_t i = 0; i < all->count; i++) {
+        const Ephor__TokenList *list = all->lists[i];
+        if (list->controller == feed->controller)
+            continue;
+        jsonw_object(w, NULL);
+        jsonw_text(w, "name", list->name);
+        jsonw_array(w, "tokens");
+        for (size_t t = 0; t < list->n_tokens; t++) {
+            const Ephor__Token *row = list->tokens[t];
+            struct token token = {.role = row->role, .until_wall_s = row->until_wall_s};
+            text_copy(token.name, sizeof(token.name), row->name);
+            memcpy(token.hash, row->hash.data, TOKEN_HASH_SIZE);
+            if (token_lists_share(all, i, row, feed->controller) &&
+                (name == NULL || token_is_named(&token, name)))
+                write_token(w, &token, judge_state(feed, &token));
+        }
+        jsonw_array_end(w);
+        jsonw_object_end(w);
+    }
+    jsonw_array_end(w);
+}
+
 void get_tokens(struct context *c)
 {
     const struct feed *feed = c->routes->feed;
@@ -106,10 +133,12 @@ void get_tokens(struct context *c)
     jsonw_array(&w, "tokens");
     for (uint32_t i = 0; i < access->callers.token_count; i++) {
         const struct token *token = &access->callers.tokens[i];
-        if (name == NULL || token_is_named(token, name))
+        if (!token->is_shared && (name == NULL || token_is_named(token, name)))
             write_token(&w, token, judge_state(feed, token));
     }
     jsonw_array_end(&w);
+    if (feed->machine.core != NULL && feed->machine.core->rules >= RULES_SHARED_TOKENS)
+        write_shared(&w, feed, name);
     jsonw_array(&w, "controllers");
     for (size_t i = 0; i < count_members(feed); i++)
         if (feed->state->members->members[i]->id != feed->controller)

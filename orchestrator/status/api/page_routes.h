@@ -27,7 +27,7 @@
     P(X, UPTIME, "uptime", "/availability/", get_availability_page, page_service_availability,    \
       NULL, REPORT)                                                                               \
     P(X, CONTROLLERS, "controllers", "/cluster", get_page, page_cluster, N_("Controllers"), LIVE) \
-    P(X, POLICY, "policy", "/config", get_page, page_config, N_("Policy"), LIVE)                  \
+    P(X, POLICY, "policy", "/config", get_page, page_config, N_("Configuration"), LIVE)           \
     P(X, ACTION, "action", "/actions/", get_action_page, page_action, NULL, FORM)                 \
     P(X, NEWS, "news", "/announcements", get_page, page_announcements, NULL, FORM)                \
     P(X, SILENCE, "silence", "/silence/", get_page, page_silence, NULL, FORM)                     \

@@ -130,7 +130,7 @@ static int read_change(struct roll_body *body, json_t *json, const char **reason
                      : json_unpack_ex(json, &error, JSON_STRICT, "{s?s}", "reason", reason);
     if (status != 0)
         return err_set(e, ERR_INVALID, "the body is invalid: %s", error.text);
-    if (node != NULL && !text_is_name(node))
+    if (node != NULL && !text_is_dotted_name(node))
         return err_set(e, ERR_INVALID, "'%.60s' is not the name of a node", node);
     if (node != NULL)
         body->request.nodes[body->request.n_nodes++] = borrow(node);

@@ -36,6 +36,7 @@
     X(CLUSTER, "cluster", "/api/v1/cluster", SHOW, get_cluster)                          \
     X(CONFIG, "config", "/api/v1/config", SHOW, get_config)                              \
     X(CONFIG_POLICY, "config_policy", "/api/v1/config/policy", SHOW, get_policy)         \
+    X(CONFIG_FILES, "config_files", "/api/v1/config/files", SHOW, get_files)             \
     X(CONFIG_STATE, "config_state", "/api/v1/config/state", SHOW, get_state)             \
     X(ROLL, "roll", "/api/v1/roll", SHOW, get_roll)                                      \
     X(TOKEN_LIST, "tokens", "/api/v1/tokens", PLAIN, get_tokens)                         \

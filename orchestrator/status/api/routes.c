@@ -75,14 +75,17 @@ void post_passive(struct context *c)
     passive_start(c->routes, c->request);
 }
 
+static bool is_binary(enum handler handler)
+{
+    return handler == HANDLER_CONFIG_POLICY || handler == HANDLER_CONFIG_FILES ||
+           handler == HANDLER_CONFIG_STATE;
+}
+
 static size_t limit_of(enum handler handler)
 {
     if (handler == HANDLER_METRICS)
         return METRICS_LIMIT;
-    return handler == HANDLER_STATUS || handler == HANDLER_CONFIG_POLICY ||
-                   handler == HANDLER_CONFIG_STATE
-               ? API_BODY_LIMIT
-               : PAGE_LIMIT;
+    return handler == HANDLER_STATUS || is_binary(handler) ? API_BODY_LIMIT : PAGE_LIMIT;
 }
 
 static void answer_quickly(struct context *c)
@@ -131,8 +134,7 @@ static bool tells_problems(enum handler handler)
 {
     return handler == HANDLER_STATUS ||
            (!is_tagged(handler) && handler != HANDLER_ROLL && handler != HANDLER_MEMBERS &&
-            handler != HANDLER_SIMULATE && handler != HANDLER_CONFIG_POLICY &&
-            handler != HANDLER_CONFIG_STATE);
+            handler != HANDLER_SIMULATE && !is_binary(handler));
 }
 
 static void answer_from_view(struct context *c, const char *refusal)

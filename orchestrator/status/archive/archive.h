@@ -90,7 +90,8 @@ struct archive_tallies_ask {
         int64_t from_ms, to_ms; /* within those of the question */
     } periods[ARCHIVE_PERIODS_MAX];
     uint32_t period_count;
-    char names[ARCHIVE_NAMES_MAX][NAME_SIZE]; /* of services; none: all */
+    char names[ARCHIVE_NAMES_MAX][NAME_SIZE]; /* none: all services and nodes */
+    uint8_t kinds[ARCHIVE_NAMES_MAX];         /* of the names: ARCHIVE_SERVICE or ARCHIVE_NODE */
     uint32_t name_count;
     bool wants_outages; /* of the first period */
 };
@@ -100,7 +101,8 @@ struct archive_tallies_ask {
 struct archive_ask {
     enum archive_question question;
     char object[ID_SIZE];   /* "": everything that changed, or the shares of all services */
-    char after[ID_SIZE];    /* of all services: only those behind this one, by name */
+    enum archive_kind kind; /* of the shares of all: nodes instead of services */
+    char after[ID_SIZE];    /* of all: only those behind this one, by name */
     int64_t from_ms, to_ms; /* wall clock */
     uint32_t count;         /* of changes, of journal lines, of services */
     uint32_t skip;          /* lines newer than those that are wanted */

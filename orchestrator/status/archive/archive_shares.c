@@ -103,8 +103,8 @@ static void write_shares(struct query *q, int kind, const char *name, const stru
     jsonw_object_end(&q->w);
 }
 
-/* Of all services from `after` on, or of all objects that have this name. What one answer has no
- * time for is left to the next one: each object is added up to its end. */
+/* Of all services or nodes from `after` on, or of all objects that have this name. What one answer
+ * has no time for is left to the next one: each object is added up to its end. */
 void query_write_shares(struct query *q)
 {
     const struct known_time period = {q->ask->from_ms, q->ask->to_ms};
@@ -114,9 +114,11 @@ void query_write_shares(struct query *q)
     sqlite3_stmt *objects = query_prepare(
         q, is_one
                ? "SELECT id, kind, name FROM objects WHERE name = ?1 ORDER BY kind"
-               : "SELECT id, kind, name FROM objects WHERE kind = 0 AND name > ?1 ORDER BY name");
+               : "SELECT id, kind, name FROM objects WHERE kind = ?2 AND name > ?1 ORDER BY name");
     sqlite3_stmt *changes = prepare_changes(q);
     sqlite3_bind_text(objects, 1, is_one ? q->ask->object : q->ask->after, -1, SQLITE_STATIC);
+    if (!is_one)
+        sqlite3_bind_int(objects, 2, (int)q->ask->kind);
     jsonw_array(&q->w, "objects");
     while (!q->is_cut && query_next_of_all(q, objects)) {
         int kind = sqlite3_column_int(objects, 1);
@@ -137,15 +139,15 @@ void query_write_shares(struct query *q)
 /* ---------------------------------------------------------------- for pages */
 
 static void add_row(struct query *q, sqlite3_stmt *changes, int64_t object, const char *name,
-                    struct tallies *head, struct buf *out)
+                    int kind, struct tallies *head, struct buf *out)
 {
     const struct archive_tallies_ask *ask = &q->ask->tallies;
-    char padded[NAME_SIZE] = "";
-    text_copy(padded, sizeof(padded), name);
-    buf_append(out, padded, sizeof(padded));
+    struct tally_row row = {.kind = kind};
+    text_copy(row.name, sizeof(row.name), name);
+    buf_append(out, &row, sizeof(row));
     for (uint32_t i = 0; i < ask->period_count; i++) {
         const struct known_time period = {ask->periods[i].from_ms, ask->periods[i].to_ms};
-        struct tally tally = tally_object(q, changes, ARCHIVE_SERVICE, object, period,
+        struct tally tally = tally_object(q, changes, kind, object, period,
                                           i == 0 && ask->wants_outages ? head : NULL);
         buf_append(out, &tally, sizeof(tally));
     }
@@ -154,20 +156,22 @@ static void add_row(struct query *q, sqlite3_stmt *changes, int64_t object, cons
 
 void query_answer_tallies(struct query *q, struct buf *out)
 {
-    _Static_assert(sizeof(struct tally_row) == NAME_SIZE, "tallies follow the name directly");
     struct tallies head = {.ask = q->ask->tallies};
     sqlite3_stmt *changes = prepare_changes(q);
     sqlite3_stmt *objects = query_prepare(
-        q, head.ask.name_count > 0 ? "SELECT id FROM objects WHERE kind = 0 AND name = ?1"
-                                   : "SELECT id, name FROM objects WHERE kind = 0 ORDER BY name");
+        q, head.ask.name_count > 0
+               ? "SELECT id FROM objects WHERE kind = ?2 AND name = ?1"
+               : "SELECT id, name, kind FROM objects WHERE kind <= 1 ORDER BY kind, name");
     buf_append(out, &head, sizeof(head));
     while (head.ask.name_count == 0 && query_next(q, objects))
-        add_row(q, changes, sqlite3_column_int64(objects, 0), query_text(objects, 1), &head, out);
+        add_row(q, changes, sqlite3_column_int64(objects, 0), query_text(objects, 1),
+                sqlite3_column_int(objects, 2), &head, out);
     for (uint32_t i = 0; i < head.ask.name_count; i++) {
         sqlite3_bind_text(objects, 1, head.ask.names[i], -1, SQLITE_STATIC);
+        sqlite3_bind_int(objects, 2, head.ask.kinds[i]);
         int64_t object = query_next(q, objects) ? sqlite3_column_int64(objects, 0) : -1;
         sqlite3_reset(objects);
-        add_row(q, changes, object, head.ask.names[i], &head, out);
+        add_row(q, changes, object, head.ask.names[i], head.ask.kinds[i], &head, out);
     }
     head.is_cut = q->is_cut;
     if (!out->failed)

@@ -6,6 +6,7 @@
 #include "orchestrator/sys/now.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { COUNT_DEFAULT = 100, COUNT_MAX = 2000, SHARES_MAX = 10000 };
 static const int64_t DAY_MS = INT64_C(86400000);
@@ -70,6 +71,12 @@ void get_availability(struct context *c)
     const char *period = http_query(c->request, "period");
     const char *after = http_query(c->request, "after");
     text_copy(ask.after, sizeof(ask.after), after == NULL ? "" : after);
+    const char *kind = http_query(c->request, "kind");
+    ask.kind = kind != NULL && strcmp(kind, "node") == 0 ? ARCHIVE_NODE : ARCHIVE_SERVICE;
+    if (kind != NULL && ask.kind != ARCHIVE_NODE && strcmp(kind, "service") != 0) {
+        context_error(c, 400, "bad_request", "'kind' has to be service or node");
+        return;
+    }
     if (period != NULL && !tallies_read_period(period, now_ms, &ask.from_ms, &ask.to_ms)) {
         context_error(c, 400, "bad_request",
                       "'period' has to be a time such as 30d, or a month that has begun, such as "

@@ -44,3 +44,11 @@ const char *tallies_month(char text[16], int64_t wall_ms, int months_back)
     text_format(text, 16, "%04d-%02d", month / 12, month % 12 + 1);
     return text;
 }
+
+void tallies_ask_name(struct archive_ask *ask, const struct core *core, const char *name)
+{
+    bool is_node =
+        core != NULL && core_find_service(core, name) == NONE && core_find_node(core, name) != NONE;
+    ask->tallies.kinds[ask->tallies.name_count] = is_node ? ARCHIVE_NODE : ARCHIVE_SERVICE;
+    text_copy(ask->tallies.names[ask->tallies.name_count++], NAME_SIZE, name);
+}

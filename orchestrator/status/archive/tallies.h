@@ -15,6 +15,7 @@ struct tally { /* of one object in one period */
 
 struct tally_row {
     char name[NAME_SIZE];
+    int64_t kind; /* ARCHIVE_SERVICE or ARCHIVE_NODE */
     struct tally periods[];
 };
 
@@ -25,8 +26,8 @@ struct outage {
 
 struct tallies {
     struct archive_tallies_ask ask;
-    uint32_t row_count;    /* in the order of the names that were asked for, else by name */
-    uint32_t outage_count; /* that there were; the newest OUTAGES_MAX are kept */
+    uint32_t row_count; /* in the order of the names that were asked for, else by kind and name */
+    uint32_t outage_count;              /* that there were; the newest OUTAGES_MAX are kept */
     struct outage outages[OUTAGES_MAX]; /* outage i is at i % OUTAGES_MAX */
     bool is_cut;                        /* there was no time for all rows */
 };
@@ -53,6 +54,9 @@ static inline int64_t tally_down_ms(const struct tally *t) /* planned or not */
 
 /* Add a period to a question, and widen the question to contain it. */
 void tallies_ask_period(struct archive_ask *ask, int64_t from_ms, int64_t to_ms);
+
+/* Adds the service of this name to a question, or the node if there is only that. */
+void tallies_ask_name(struct archive_ask *ask, const struct core *core, const char *name);
 
 /* "30d" up to now, or a month such as "2026-11" in UTC, as far as it has passed. */
 bool tallies_read_period(const char *text, int64_t now_ms, int64_t *from_ms, int64_t *to_ms);

@@ -21,11 +21,12 @@ static void on_answer(void *data, const struct buf *answer, const char *trouble)
 }
 
 /* Of one service: the outages of the period, and the months up to the current one. */
-static void ask_about_one(struct archive_ask *ask, const char *name, int64_t now_ms)
+static void ask_about_one(struct archive_ask *ask, const struct core *core, const char *name,
+                          int64_t now_ms)
 {
     char month[16];
     int64_t from_ms, to_ms;
-    text_copy(ask->tallies.names[ask->tallies.name_count++], NAME_SIZE, name);
+    tallies_ask_name(ask, core, name);
     ask->tallies.wants_outages = true;
     for (int back = 0; back <= MONTHS; back++)
         if (tallies_read_period(tallies_month(month, now_ms, back), now_ms, &from_ms, &to_ms))
@@ -50,7 +51,7 @@ void get_availability_page(struct context *c)
     }
     tallies_ask_period(&ask, from_ms, to_ms);
     if (c->handler == HANDLER_UPTIME)
-        ask_about_one(&ask, page.path + strlen("/availability/"), now_ms);
+        ask_about_one(&ask, c->view.core, page.path + strlen("/availability/"), now_ms);
     struct deferred *r = context_defer(c);
     if (r != NULL)
         archive_start(c->routes->feed->archive, &ask, on_answer, r);

@@ -67,12 +67,43 @@ static void write_title(const struct page *p, const char *title)
                 title[0] != '\0' ? " - " : "");
 }
 
+static bool has_parents(const struct core *core)
+{
+    for (int32_t i = 0; i < core_node_count(core); i++)
+        if (core_node(core, i)->parents[0] != NONE)
+            return true;
+    return false;
+}
+
+/* A page that has nothing to show here keeps its address, but has no tab. */
+static bool has_tab(const struct page *p, const struct entry *e)
+{
+    const struct core *core = p->view->core;
+    if (core == NULL)
+        return e->write != page_sources;
+    if (e->write == page_sources)
+        return core->has_sources;
+    if (strcmp(e->path, "/vips") == 0)
+        return core->shape.vips > 0;
+    if (e->write == page_map)
+        return !page_only_monitors(p) || has_parents(core);
+    if (e->write == page_cluster)
+        return !page_only_monitors(p) || page_has_controllers(p);
+    return strcmp(e->path, "/services") != 0 || !page_only_monitors(p);
+}
+
+static const char *tab_title(const struct page *p, const struct entry *e)
+{
+    return strcmp(e->path, "/nodes") == 0 && page_only_monitors(p) ? _("Sites and hosts")
+                                                                   : _(e->title);
+}
+
 static void write_navigation(struct page *p, const struct entry *open)
 {
-    bool has_sources = p->view->core != NULL && p->view->core->has_sources;
     html_format(p->out, "<nav aria-label=\"%s\">", _("Pages"));
     for (const struct entry *e = entries; e < entries + ENTRIES; e++) {
-        if (e->title == NULL || (e->write == page_sources && !has_sources))
+        bool is_open = open != NULL && strcmp(e->path, open->path) == 0;
+        if (e->title == NULL || (!is_open && !has_tab(p, e)))
             continue;
         bool is_within = open != NULL && open != e && e->path[1] != '\0' &&
                          text_starts_with(open->path, e->path);
@@ -81,7 +112,7 @@ static void write_navigation(struct page *p, const struct entry *open)
         buf_text(p->out, "\"");
         if (e == open || is_within)
             html_format(p->out, " aria-current=\"%s\"", e == open ? "page" : "true");
-        html_format(p->out, ">%s</a>", _(e->title));
+        html_format(p->out, ">%s</a>", tab_title(p, e));
     }
     buf_text(p->out, "</nav>\n");
 }

@@ -101,7 +101,8 @@ void piece_actions(struct page *p, const struct object *object, const char *name
     if (name[0] != '\0') {
         put_object_actions(p, object, name);
     } else {
-        put_action(p, p->view->core->is_paused ? RESUME : PAUSE, name);
+        if (!page_only_monitors(p) || p->view->core->is_paused)
+            put_action(p, p->view->core->is_paused ? RESUME : PAUSE, name);
         if (p->view->feed->machine.policy->public_page != NULL)
             put_link(p, "/announcements", "", _("Announcements"));
     }

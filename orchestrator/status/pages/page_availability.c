@@ -15,6 +15,7 @@ struct figures { /* of one service in one period */
     const struct tally *tally;
     int64_t period_ms;
     uint32_t target_ppm; /* 0: none */
+    bool is_node;
 };
 
 /* Of all services, from the packed policy. The caller frees them. NULL: out of memory. */
@@ -45,7 +46,7 @@ static struct figures figures_of(const struct tallies *all, uint32_t row, uint32
     const struct tally_row *r = tallies_row(all, row);
     return (struct figures){r->name, &r->periods[period],
                             all->ask.periods[period].to_ms - all->ask.periods[period].from_ms,
-                            target_ppm};
+                            target_ppm, r->kind == ARCHIVE_NODE};
 }
 
 static double uptime_of(const struct figures *f)
@@ -109,13 +110,15 @@ static void put_figure(struct page *p, const struct figures *f, enum figure figu
 }
 
 /* A row whose first cell links to the report of a service in a period. */
-static void figure_row(struct page *p, const struct figures *f, const char *period,
-                       const char *text)
+static void begin_figure_row(struct page *p, const struct figures *f, const char *period,
+                             const char *text)
 {
     page_row(p, "", 0, is_missed(f) ? "critical" : "");
     page_cell(p);
     if (page_is_html(p)) {
-        html_format(p->out, "<a href=\"%s/availability/", page_base(p));
+        bool is_shadowed = f->is_node && core_find_service(p->view->core, f->name) != NONE;
+        html_format(p->out, "<a href=\"%s/%s/", page_base(p),
+                    is_shadowed ? "nodes" : "availability");
         html_path(p->out, f->name);
         buf_text(p->out, period[0] == '\0' ? "" : "?period=");
         html_path(p->out, period);
@@ -124,6 +127,12 @@ static void figure_row(struct page *p, const struct figures *f, const char *peri
     } else {
         put(p, "%s", text);
     }
+}
+
+static void figure_row(struct page *p, const struct figures *f, const char *period,
+                       const char *text)
+{
+    begin_figure_row(p, f, period, text);
     PAGE_CELLS(AVAILABILITY_COLUMNS);
 }
 
@@ -206,7 +215,7 @@ static void end_report(struct page *p, const struct tallies *all)
                   "Reading the history took too long, so this report is incomplete. "
                   "'ephorctl availability' reads all of it.");
     page_note(p, "rest",
-              "Uptime is the share of the known time in which a service was not critical. Planned "
+              "Uptime is the share of the known time in which something was not critical. Planned "
               "time, in a downtime or during maintenance, lowers the uptime but is not an outage. "
               "The budget is the further downtime that the target allows for the known time.");
     page_section_end(p);
@@ -214,11 +223,13 @@ static void end_report(struct page *p, const struct tallies *all)
 
 /* ---------------------------------------------------------------- all services */
 
-/* Missed targets first, then the lowest uptime. */
+/* Services precede nodes. Missed targets come first, then the lowest uptime. */
 static int worst_first(const void *left, const void *right)
 {
     const struct figures *a = left, *b = right;
     double x = uptime_of(a) < 0 ? 2 : uptime_of(a), y = uptime_of(b) < 0 ? 2 : uptime_of(b);
+    if (a->is_node != b->is_node)
+        return a->is_node ? 1 : -1;
     if (is_missed(a) != is_missed(b))
         return is_missed(a) ? -1 : 1;
     return x < y ? -1 : x > y ? 1 : strcmp(a->name, b->name);
@@ -256,10 +267,29 @@ static void service_table(struct page *p, const struct figures *rows, uint32_t c
     list_report_rest(p, &list, N_("services"));
 }
 
+static void node_table(struct page *p, const struct figures *rows, uint32_t count)
+{
+    static const struct heading columns[] = {
+        {"name", N_("Site or host")},   {"uptime", N_("Uptime")},
+        {"outages", N_("Outages")},     {"longest", N_("Longest")},
+        {"down", N_("Down")},           {"planned", N_("Planned")},
+        {"not_known", N_("Not known")}, {NULL, NULL}};
+    uint32_t shown = page_is_html(p) && count > PAGE_ROWS_MAX ? PAGE_ROWS_MAX : count;
+    page_table(p, "nodes", "Availability of sites and hosts, worst first", columns);
+    for (const struct figures *f = rows; f < rows + shown; f++) {
+        begin_figure_row(p, f, p->request->period, f->name);
+        for (enum figure figure = UPTIME; figure < FIGURES; figure++)
+            if (figure < TARGET || figure > BUDGET)
+                put_figure(page_cell(p), f, figure);
+    }
+    page_table_end(p);
+    page_more(p, count, shown);
+}
+
 static void report_all(struct page *p, const struct tallies *all)
 {
     struct figures *rows = calloc(all->row_count + 1, sizeof(*rows));
-    uint32_t *targets = read_targets(p->view), count = 0;
+    uint32_t *targets = read_targets(p->view), count = 0, services = 0;
     if (rows == NULL || targets == NULL) {
         free(rows);
         free(targets);
@@ -268,15 +298,23 @@ static void report_all(struct page *p, const struct tallies *all)
     }
     for (uint32_t i = 0; i < all->row_count; i++) {
         const char *name = tallies_row(all, i)->name;
-        int32_t service = core_find_service(p->view->core, name);
-        if (!list_fits(p->request->service, name))
+        bool is_node = tallies_row(all, i)->kind == ARCHIVE_NODE;
+        int32_t service = is_node ? NONE : core_find_service(p->view->core, name);
+        if (!list_fits(p->request->service, name) ||
+            (is_node && core_find_node(p->view->core, name) == NONE))
             continue;
         rows[count] = figures_of(all, i, 0, service == NONE ? 0 : targets[service]);
-        count += service != NONE || uptime_of(&rows[count]) >= 0; /* also removed services */
+        count +=
+            is_node || service != NONE || uptime_of(&rows[count]) >= 0; /* also removed services */
+        services = is_node ? services : count;
     }
     qsort(rows, count, sizeof(*rows), worst_first);
-    summarize(p, rows, count);
-    service_table(p, rows, count);
+    if (services > 0 || count == 0 || p->request->format == PAGE_JSON) {
+        summarize(p, rows, services);
+        service_table(p, rows, services);
+    }
+    if (count > services)
+        node_table(p, rows + services, count - services);
     free(rows);
     free(targets);
 }
@@ -368,7 +406,7 @@ bool page_service_availability(struct page *p, const char *name)
     const struct older *older = p->view->older;
     int32_t service = core_find_service(p->view->core, name);
     uint32_t target_ppm = service == NONE ? 0 : read_target(p->view, service);
-    if (older == NULL || (service == NONE && !text_is_name(name)))
+    if (older == NULL || (service == NONE && !text_is_dotted_name(name)))
         return false;
     page_section(p, "availability", "");
     p->has_heading = true;
@@ -382,7 +420,7 @@ bool page_service_availability(struct page *p, const char *name)
         end_report(p, all);
         return service != NONE;
     }
-    bool is_known = service != NONE;
+    bool is_known = service != NONE || core_find_node(p->view->core, name) != NONE;
     for (uint32_t i = 0; i < all->ask.period_count; i++)
         is_known = is_known || shares_uptime(&tallies_row(all, 0)->periods[i].shares) >= 0;
     struct figures f = figures_of(all, 0, 0, target_ppm);

@@ -54,16 +54,15 @@ static void put_quorum(struct page *p)
         put(p, ", %u of %u controllers are up", there, voters);
 }
 
-static void say_facts(struct page *p, const char *counts)
+bool page_has_controllers(const struct page *p)
 {
-    const struct core *core = p->view->core;
-    const struct core_shape *shape = &core->shape;
+    const Ephor__FeedState *state = p->view->feed->state;
+    return (state != NULL && state->n_peers > 0) || p->view->feed->machine.registry.count > 0;
+}
+
+static void put_leader(struct page *p)
+{
     const char *leader = feed_leader(p->view->feed);
-    page_paragraph(p, "");
-    if (counts[0] != '\0') {
-        put_strong(p, counts);
-        put_text(p, ". ");
-    }
     if (leader == NULL)
         put(p, "There is no leader");
     else
@@ -71,12 +70,34 @@ static void say_facts(struct page *p, const char *counts)
             p->view->feed->is_leading ? "" : _(" (as known to this controller)"));
     put_quorum(p);
     put_text(p, ". ");
+}
+
+static void put_service_count(struct page *p)
+{
+    const struct core_shape *shape = &p->view->core->shape;
     put(p, P_("%u service", "%u services", shape->services), shape->services);
     uint32_t addresses = 0;
     for (int32_t i = 0; i < core_vip_count(p->view->core); i++)
         addresses += core_vip(p->view->core, i)->role_grace_ms == 0;
     put(p, P_(" and %u address", " and %u addresses", addresses), addresses);
     put(p, P_(" on %u node", " on %u nodes", shape->nodes), shape->nodes);
+}
+
+static void say_facts(struct page *p, const char *counts)
+{
+    const struct core *core = p->view->core;
+    const struct core_shape *shape = &core->shape;
+    page_paragraph(p, "");
+    if (counts[0] != '\0') {
+        put_strong(p, counts);
+        put_text(p, ". ");
+    }
+    if (!page_only_monitors(p) || page_has_controllers(p) || feed_leader(p->view->feed) == NULL)
+        put_leader(p);
+    if (page_only_monitors(p))
+        put_monitored_count(p);
+    else
+        put_service_count(p);
     put(p, P_(", %u check", ", %u checks", shape->checks), shape->checks);
     put(p, ".");
     page_paragraph_end(p);

@@ -66,7 +66,7 @@ static void put_answer(struct page *p, int32_t i)
 static void put_check_name(struct page *p, int32_t i)
 {
     put_check(p, i);
-    if (!core_check(p->view->core, i)->failover)
+    if (!core_check(p->view->core, i)->failover && !page_only_monitors(p))
         put_dim(p, " (informs only)");
 }
 
@@ -209,7 +209,10 @@ static void check_head(struct page *p, int32_t i)
         put(p, "It checks the address ");
         put_code(p, core_vip(core, check->target)->address);
     }
-    if (check->failover && !check_has_power(check))
+    if (page_is_html(p) && check->scope == SCOPE_NODE &&
+        core_node(core, check->target)->members == NONE)
+        put_text(p, ".");
+    else if (check->failover && !check_has_power(check))
         put(p, ", and its result can move services once it has passed.");
     else
         put(p, check->failover ? ", and its result can move services."

@@ -108,6 +108,13 @@ static void make_wish(const struct page_request *request, struct line_wish *wish
 
 static const struct heading line_columns[] = {FIELDS_AS_HEADINGS(LINE_FIELDS)};
 
+/* Where nothing is moved, it does not matter who leads. */
+static bool is_routine(const struct page *p, const struct line *line)
+{
+    return page_only_monitors(p) && line->severity == SEVERITY_INFO &&
+           text_has_word("leader controller sight calm profile reach", line->event);
+}
+
 void table_journal(struct page *p, const char *const *names, uint32_t rows_max)
 {
     const struct lines *lines = p->view->lines;
@@ -116,7 +123,7 @@ void table_journal(struct page *p, const char *const *names, uint32_t rows_max)
     page_table(p, "journal", "The newest lines, newest first", line_columns);
     for (uint32_t i = lines_count(lines); i > 0 && count < LINES_MAX; i--) {
         const struct line *line = lines_at(lines, i - 1);
-        if (is_about_any(line, names))
+        if (is_about_any(line, names) && !is_routine(p, line))
             found[count++] = line;
     }
     line_rows(p, found, count, rows_max, FOLDED_PREVIEW_MAX);

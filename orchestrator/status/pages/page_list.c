@@ -125,16 +125,28 @@ static const struct kind {
     bool (*matches)(const struct search *search, const struct view *view, int32_t i);
     bool (*take)(const struct page *p, int32_t i, struct listed *item);
 } kinds[] = {/* by enum list_kind */
-             {"/services?q=", search_service, take_service},
-             {"/nodes?q=", search_node, take_node},
-             {"/checks?q=", search_check, take_check},
-             {"/vips?q=", search_vip, take_vip}};
+             {"/services?q=", search_service, take_service}, {"/nodes?q=", search_node, take_node},
+             {"/checks?q=", search_check, take_check},       {"/vips?q=", search_vip, take_vip},
+             {"/nodes?q=", search_node, take_node},          {"/nodes?q=", search_node, take_node}};
+
+static bool is_of_kind(const struct core *core, enum list_kind kind, int32_t i)
+{
+    return kind < LIST_SERVERS || (core_node(core, i)->members == NONE) == (kind == LIST_MONITORED);
+}
 
 static uint32_t count_all(const struct core *core, enum list_kind kind)
 {
     const uint32_t totals[] = {core->shape.services, core->shape.nodes, core->shape.checks,
-                               core->shape.vips};
+                               core->shape.vips,     core->shape.nodes, core->shape.nodes};
     return totals[kind];
+}
+
+uint32_t list_count(const struct core *core, enum list_kind kind)
+{
+    uint32_t count = 0;
+    for (int32_t i = 0; kind >= LIST_SERVERS && i < core_node_count(core); i++)
+        count += is_of_kind(core, kind, i);
+    return kind >= LIST_SERVERS ? count : count_all(core, kind);
 }
 
 static bool has_labels(const struct view *view, enum list_kind kind, int32_t i,
@@ -142,9 +154,9 @@ static bool has_labels(const struct view *view, enum list_kind kind, int32_t i,
 {
     struct object o = OBJECT_NONE;
     *(kind == LIST_SERVICES ? &o.service
-      : kind == LIST_NODES  ? &o.node
+      : kind == LIST_VIPS   ? &o.vip
       : kind == LIST_CHECKS ? &o.check
-                            : &o.vip) = i;
+                            : &o.node) = i;
     object_complete(view->core, &o);
     return labels_match_either(feed_labels(view->feed), view->core, o.service, o.node, selector);
 }
@@ -159,7 +171,8 @@ static uint32_t collect(const struct page *p, enum list_kind kind, struct listed
     bool has_selector = selector_read(p->request->label, &selector);
     search_init(&search, p->request->search);
     for (int32_t i = 0; i < (int32_t)total && count < max; i++)
-        count += (search_is_empty(&search) || kinds[kind].matches(&search, p->view, i)) &&
+        count += is_of_kind(p->view->core, kind, i) &&
+                 (search_is_empty(&search) || kinds[kind].matches(&search, p->view, i)) &&
                  (!has_selector || has_labels(p->view, kind, i, &selector)) &&
                  kinds[kind].take(p, i, &items[count]) &&
                  list_fits(p->request->state, state_name(items[count].state));
@@ -198,7 +211,7 @@ static int in_order(const void *a, const void *b, void *data)
 
 void list_open(struct list *list, const struct page *p, enum list_kind kind, uint32_t rows_max)
 {
-    *list = (struct list){.kind = kind, .total = count_all(p->view->core, kind)};
+    *list = (struct list){.kind = kind, .total = list_count(p->view->core, kind)};
     list->items = calloc(list->total + 1, sizeof(*list->items));
     if (list->items != NULL)
         list->count = collect(p, kind, list->items, list->total);

@@ -6,7 +6,14 @@
 #include "orchestrator/status/list_columns.h"
 #include "orchestrator/status/pages/page_writer.h"
 
-enum list_kind { LIST_SERVICES, LIST_NODES, LIST_CHECKS, LIST_VIPS };
+enum list_kind {
+    LIST_SERVICES,
+    LIST_NODES,
+    LIST_CHECKS,
+    LIST_VIPS,
+    LIST_SERVERS,   /* the nodes that are members of services */
+    LIST_MONITORED, /* the other nodes */
+};
 
 struct listed {
     int32_t index;
@@ -37,6 +44,8 @@ struct listing {
 
 /* Writes a table with at most rows_max of the objects that the address asks for. */
 void list_table(struct page *p, const struct listing *listing, uint32_t rows_max);
+
+uint32_t list_count(const struct core *core, enum list_kind kind); /* without any filter */
 
 /* Would it have a row? */
 bool list_has_any(const struct page *p, enum list_kind kind);

@@ -72,6 +72,7 @@ bool page_has_forms(struct page *p, const char *command);
 void put_silence(struct page *p, const char *name, const char *text);
 
 extern const struct listing service_listing, node_listing, vip_listing, check_listing;
+extern const struct listing server_listing, monitored_listing; /* They divide the nodes in HTML. */
 
 /* A section: the nodes that have this parent, the worst first. */
 void piece_nodes_behind(struct page *p, int32_t parent);
@@ -83,7 +84,7 @@ void table_checks(struct page *p, const int32_t *checks, uint32_t count);
 void table_journal(struct page *p, const char *const *names, uint32_t rows_max);
 
 /* A section with them, and a link to all that is kept of the first name. */
-void piece_journal(struct page *p, const char *const *names);
+void piece_journal(struct page *p, const char *const *names, uint32_t rows_max);
 
 /* What happened, behind the cell that says when. */
 void event_cells(struct page *p, const struct line *line);
@@ -126,6 +127,12 @@ void put_active(struct page *p, int32_t service);
 void put_reach(struct page *p, int32_t node, bool has_time);
 void put_node_address(struct page *p, int32_t node);
 void put_maintenance(struct page *p, int32_t node);
+
+/* Is there another controller or an observer? */
+bool page_has_controllers(const struct page *p);
+
+/* "3 sites and 2 hosts" */
+void put_monitored_count(struct page *p);
 
 enum { CHECKS_SHOWN_MAX = 100 };
 

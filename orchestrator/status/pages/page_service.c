@@ -204,10 +204,10 @@ static struct checks service_checks(const struct core *core, int32_t service)
     return checks;
 }
 
-void piece_journal(struct page *p, const char *const *names)
+void piece_journal(struct page *p, const char *const *names, uint32_t rows_max)
 {
     page_section(p, "journal", "Journal");
-    table_journal(p, names, PAGE_JOURNAL_MAX);
+    table_journal(p, names, rows_max);
     if (page_is_html(p)) {
         page_paragraph(p, "rest");
         put(p, "Complete history: ");
@@ -228,7 +228,7 @@ static void service_journal(struct page *p, int32_t service)
     for (int32_t i = core_service(core, service)->vips; i != NONE && count < NAMES_MAX;
          i = core_vip(core, i)->next)
         names[count++] = core_vip(core, i)->name;
-    piece_journal(p, names);
+    piece_journal(p, names, PAGE_JOURNAL_MAX);
 }
 
 bool page_service(struct page *p, const char *name)
@@ -265,6 +265,15 @@ static void fact_parents(struct page *p, const struct node *node)
     }
 }
 
+static void fact_source(struct page *p, int32_t i)
+{
+    if (view_discovered(p->view, i) == NULL)
+        return;
+    put_link(page_fact(p, "source", "Source"), "/discovery", "",
+             view_discovered(p->view, i)->source);
+    put(p, ": %s", discovered_describe(discovered_listing(p->view, i)));
+}
+
 static void fact_lease_program(struct page *p, const struct channel *channel)
 {
     if (channel == NULL || channel->lease_program[0] == '\0')
@@ -285,11 +294,7 @@ static void node_facts(struct page *p, int32_t i)
     put_site(p, node->site);
     put_reach(page_fact(p, "reach", "Reach"), i, true);
     fact_parents(p, node);
-    if (view_discovered(p->view, i) != NULL) {
-        const char *source = view_discovered(p->view, i)->source;
-        put_link(page_fact(p, "source", "Source"), "/discovery", "", source);
-        put(p, ": %s", discovered_describe(discovered_listing(p->view, i)));
-    }
+    fact_source(p, i);
     page_fact(p, "holds", "Holds");
     for (uint32_t h = 0; channel != NULL && h < channel->holding_count && h <= PAGE_ROWS_MAX; h++) {
         put_text(p, h == 0 ? "" : ", ");
@@ -336,6 +341,44 @@ static void node_members(struct page *p, int32_t node)
     page_section_end(p);
 }
 
+enum { MONITORED_JOURNAL_ROWS = 6 };
+
+static void write_monitored_facts(struct page *p, int32_t i)
+{
+    const struct node *node = core_node(p->view->core, i);
+    page_facts(p, "node");
+    put_node_address(page_fact(p, "address", "Address"), i);
+    put_site(p, node->site);
+    if (!node->is_seen_only && (!node_is_reached(node) || node->reach_text[0] != '\0'))
+        put_reach(page_fact(p, "reach", "SSH"), i, false);
+    fact_parents(p, node);
+    fact_source(p, i);
+    put_time(page_fact(p, "since", "Since"), view_wall_ms(p->view, onset_of_node(node)));
+    if (node->in_maintenance)
+        put_maintenance(page_fact(p, "maintenance", "Maintenance"), i);
+    graph_uptimes(p, ARCHIVE_NODE, i);
+    page_facts_end(p);
+}
+
+/* A node that runs no service needs no terms of failover. */
+static void piece_monitored_node(struct page *p, int32_t node, const struct checks *checks)
+{
+    const char *name = core_node(p->view->core, node)->name;
+    page_section(p, "facts", "");
+    write_monitored_facts(p, node);
+    piece_day(p, ARCHIVE_NODE, node);
+    page_section_end(p);
+    piece_checks(p, checks);
+    piece_nodes_behind(p, node);
+    page_markup(p, "<div class=\"tiled\">\n");
+    piece_charts(p);
+    page_markup(p, "</div>\n");
+    piece_notifications(p, name);
+    if (page_has_controllers(p))
+        piece_sights(p, checks);
+    piece_journal(p, (const char *const[]){name, NULL}, MONITORED_JOURNAL_ROWS);
+}
+
 bool page_node(struct page *p, const char *name)
 {
     const struct core *core = p->view->core;
@@ -350,6 +393,10 @@ bool page_node(struct page *p, const char *name)
          i = core_member(core, i)->next_on_node)
         checks_add_list(&checks, core, core_member(core, i)->checks);
     piece_head(p, &object, view_node_state(p->view, node), name);
+    if (page_is_html(p) && core_node(core, node)->members == NONE) {
+        piece_monitored_node(p, node, &checks);
+        return true;
+    }
     page_section(p, "facts", "");
     node_facts(p, node);
     piece_day(p, ARCHIVE_NODE, node);
@@ -363,6 +410,6 @@ bool page_node(struct page *p, const char *name)
     piece_charts(p);
     piece_node_forecast(p, node);
     piece_sights(p, &checks);
-    piece_journal(p, (const char *const[]){name, NULL});
+    piece_journal(p, (const char *const[]){name, NULL}, PAGE_JOURNAL_MAX);
     return true;
 }

@@ -214,6 +214,8 @@ static void node_row(struct page *p, int32_t i)
 static const struct heading node_columns[] = {PAGE_HEADINGS(NODE_COLUMNS)};
 const struct listing node_listing = {LIST_NODES,  "nodes",      N_("Nodes"),
                                      N_("nodes"), node_columns, node_row};
+const struct listing server_listing = {LIST_SERVERS, "nodes",      N_("Nodes"),
+                                       N_("nodes"),  node_columns, node_row};
 
 void piece_nodes_behind(struct page *p, int32_t parent)
 {

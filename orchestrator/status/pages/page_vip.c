@@ -50,6 +50,6 @@ bool page_vip(struct page *p, const char *name)
     piece_notifications(p, name);
     piece_sights(p, &checks);
     graph_history(p, ARCHIVE_VIP, i);
-    piece_journal(p, (const char *const[]){vip->name, vip->address, NULL});
+    piece_journal(p, (const char *const[]){vip->name, vip->address, NULL}, PAGE_JOURNAL_MAX);
     return true;
 }

@@ -102,10 +102,11 @@ static void write_counts(struct page *p, const struct list *list)
 static void write_services(struct page *p)
 {
     struct list list;
-    list_open(&list, p, LIST_SERVICES, WALL_SERVICES);
+    const struct listing *listing = page_only_monitors(p) ? &monitored_listing : &service_listing;
+    list_open(&list, p, listing->kind, WALL_SERVICES);
     uint32_t tiles = list.until - list.from;
     uint32_t room = p->view->problem_total > 0 ? TILES_BELOW_PROBLEMS : TILES_ALONE;
-    page_section(p, "services", "Services");
+    page_section(p, "services", listing->title);
     write_counts(p, &list);
     html_format(p->out, "<ul class=\"tiles%s\">\n",
                 tiles <= FEW_TILES ? " few"

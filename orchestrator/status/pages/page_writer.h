@@ -49,6 +49,12 @@ static inline bool page_is_html(const struct page *p)
     return p->request->format == PAGE_HTML;
 }
 
+/* Is this a page for people, about an installation without services? */
+static inline bool page_only_monitors(const struct page *p)
+{
+    return page_is_html(p) && p->view->core != NULL && p->view->core->shape.services == 0;
+}
+
 /* Writes tags, which the formats other than HTML omit. */
 void page_markup(struct page *p, const char *html);
 

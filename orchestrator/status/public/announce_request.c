@@ -29,7 +29,7 @@ static int read_services(const json_t *list, struct announce_request *asked, str
     asked->m.services = asked->services;
     for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
         const char *name = json_string_value(json_array_get(list, i));
-        is_valid = name != NULL && text_is_name(name);
+        is_valid = name != NULL && text_is_dotted_name(name);
         text_copy(asked->names[i], NAME_SIZE, is_valid ? name : "");
         asked->services[asked->m.n_services++] = asked->names[i];
     }

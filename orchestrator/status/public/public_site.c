@@ -104,8 +104,7 @@ void public_site_refresh(struct public_site *site)
     for (int day = 1; day <= PUBLIC_DAYS; day++, day_ms += PUBLIC_DAY_MS)
         tallies_ask_period(&ask, day_ms, day == PUBLIC_DAYS ? now_ms : day_ms + PUBLIC_DAY_MS);
     for (size_t i = 0; i < page->n_services && i < PUBLIC_SERVICES_MAX; i++)
-        text_copy(ask.tallies.names[ask.tallies.name_count++], NAME_SIZE,
-                  page->services[i]->service);
+        tallies_ask_name(&ask, site->feed->machine.core, page->services[i]->service);
     site->days_policy = policy;
     site->is_asking = true;
     archive_start(site->feed->archive, &ask, on_days, site);

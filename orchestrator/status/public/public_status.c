@@ -63,15 +63,22 @@ static enum public_state measure(const struct feed *feed, const char *name)
 {
     struct quorum_loss loss;
     int32_t service = core_find_service(feed->machine.core, name);
+    int32_t node = core_find_node(feed->machine.core, name);
     quorum_loss_read(feed, &loss);
-    if (service == NONE || loss.is_lost || !feed->is_linked || feed->trouble[0] != '\0')
+    if ((service == NONE && node == NONE) || loss.is_lost || !feed->is_linked ||
+        feed->trouble[0] != '\0')
         return PUBLIC_UNKNOWN;
-    if (stop_request_excuses(feed->machine.core, core_service(feed->machine.core, service)))
+    if (service != NONE &&
+        stop_request_excuses(feed->machine.core, core_service(feed->machine.core, service)))
         return PUBLIC_MAINTENANCE;
     static const enum public_state states[] = {[SERVING_YES] = PUBLIC_OPERATIONAL,
                                                [SERVING_PARTLY] = PUBLIC_DISRUPTED,
                                                [SERVING_UNMEASURED] = PUBLIC_UNKNOWN,
                                                [SERVING_NO] = PUBLIC_OUTAGE};
+    if (service == NONE)
+        return health_uptime_state(feed->machine.core, node) == STATE_CRITICAL
+                   ? PUBLIC_OUTAGE
+                   : states[health_of_node(feed->machine.core, node).serving];
     return states[health_of_service(feed->machine.core, service).serving];
 }
 

@@ -56,6 +56,8 @@ static void add_check(struct series_query *query, const struct core *core, int32
     struct series_source *source = &query->sources[query->count++];
     text_copy(source->check, sizeof(source->check), core_check_id(core, core_check(core, check)));
     text_copy(source->name, sizeof(source->name), name);
+    source->is_of_host = core_check(core, check)->covers_host || core_check(core, check)->is_ping;
+    source->is_request = core_check(core, check)->is_request;
 }
 
 static void add_checks(struct series_query *query, const struct core *core, int32_t first,

@@ -74,7 +74,8 @@ struct series_query {
     uint32_t count;
     struct series_source {
         char check[ID_SIZE];
-        char name[NAME_SIZE]; /* of its lines */
+        bool is_of_host, is_request; /* Its type is host or icmp; it measures a response time. */
+        char name[NAME_SIZE];        /* of its lines */
     } sources[];
 };
 

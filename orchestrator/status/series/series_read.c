@@ -77,8 +77,8 @@ static void add_line(struct series_answer *answer, const struct series_source *s
 }
 
 /* A series that ended before the day on which the grid begins has no chart. A response time is
- * first, except that those of a node's checks are last: the load matters more than how
- * long it took to measure it. */
+ * first, except that the load matters more than how long it took to measure it. One's own checks
+ * precede those that every host has. */
 static int read_lines(sqlite3 *db, struct series_answer *answer)
 {
     const struct series_query *query = answer->query;
@@ -89,13 +89,17 @@ static int read_lines(sqlite3 *db, struct series_answer *answer)
                                 " AND (?3 AND label = '" SERIES_TIME "') = ?4"
                                 " ORDER BY label != '" SERIES_TIME "', slot LIMIT ?5",
                                 -1, &s, NULL);
-    for (int is_last = 0; is_last < 2; is_last++)
+    enum { OWN, OF_HOST, DURATIONS };
+    for (int pass = OWN; pass <= DURATIONS; pass++)
         for (uint32_t i = 0; i < query->count && rc == SQLITE_OK; i++) {
             const char *check = query->sources[i].check;
+            if (pass != DURATIONS && query->sources[i].is_of_host != (pass == OF_HOST))
+                continue;
             sqlite3_bind_text(s, 1, check, -1, SQLITE_STATIC);
             sqlite3_bind_int64(s, 2, query->grid.from_s - SERIES_DAY_S);
-            sqlite3_bind_int(s, 3, text_starts_with(check, "node/"));
-            sqlite3_bind_int(s, 4, is_last);
+            sqlite3_bind_int(s, 3,
+                             text_starts_with(check, "node/") && !query->sources[i].is_request);
+            sqlite3_bind_int(s, 4, pass == DURATIONS);
             sqlite3_bind_int(s, 5, SERIES_CHARTS_MAX + 1);
             while (sqlite3_step(s) == SQLITE_ROW)
                 add_line(answer, &query->sources[i], s);

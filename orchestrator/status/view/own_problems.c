@@ -185,9 +185,6 @@ static void find_controller_problems(struct view *view)
             *view_add_note(view, STATE_WARNING, c->name, "%s", trouble) = d;
         else if (d.kind != DIAGNOSIS_NONE)
             *view_add_note(view, STATE_WARNING, c->name, "%s", diagnosis_help(d.kind)) = d;
-        if (core_file_differs(view->core, seat))
-            view_add_note(view, STATE_WARNING, c->name, "%s",
-                          view_file_text(view->feed, seat, trouble));
     }
 }
 

@@ -109,8 +109,7 @@ const char *view_file_text(const struct feed *feed, uint32_t seat, char text[LIN
             continue;
         text_format_words(
             text, LINE_SIZE,
-            _("its file is outdated: update it to policy %llu (by %s), which "
-              "'ephorctl config show' prints, then run 'systemctl reload ephor' there"),
+            _("its file lacks policy %llu (by %s); 'ephorctl config pull' there updates it"),
             (unsigned long long)active->index, active->author);
         return text;
     }
