@@ -34,7 +34,8 @@ class Controller(Daemon):
         return self.ctl("config", "edit", *words, "--yes", "--no-failures", "--skip-checks", status=status)
 
     def nodes(self):
-        return sorted(row["name"] for row in json.loads(self.attempt("nodes", "--json", "--consistent").stdout)["nodes"])
+        listed = json.loads(self.attempt("nodes", "--json", "--consistent").stdout)
+        return sorted(row["name"] for row in listed["nodes"])
 
     def accepts(self, token):
         return self.request("/api/v1/internals", Authorization=f"Bearer {token}").status == 200

@@ -39,7 +39,7 @@ def a_url_is_a_whole_check(d):
     wait_for(lambda: f"the states are right: {states(d)}", lambda: states(d) == {
         "node/shop/shop": "ok", "node/port/port": "ok", "node/a.example/size": "ok", "node/2.example/size": "warning"})
     Site.status = 503
-    wait_for("the site is a problem", lambda: "shop" in d.ctl("status").split("\n\n")[0] + str(d.view("status")["problems"]))
+    wait_for("the site is a problem", lambda: "shop" in str(d.view("status")["problems"]))
     wait_for("it is critical", lambda: states(d)["node/shop/shop"] == "critical")
     Site.status = 200
     wait_for("the outage is counted", lambda: states(d)["node/shop/shop"] == "ok" and outages(d).get("shop") == 1)

@@ -247,7 +247,8 @@ EFFECTS = [
 ]
 
 # An override has the effect of the setting that it replaces.
-OVERRIDDEN = [replace(effect, setting=f"overrides[].{effect.setting}", given={**effect.given, "overrides[].select": ["*"]})
+OVERRIDDEN = [replace(effect, setting=f"overrides[].{effect.setting}",
+                      given={**effect.given, "overrides[].select": ["*"]})
               for effect in EFFECTS if not effect.needs and effect.setting in (
                   "warning", "critical", "swap_warning", "swap_critical", "inodes_warning", "inodes_critical", "slow",
                   "exclude", "items")]

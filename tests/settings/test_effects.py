@@ -10,7 +10,8 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 import needs  # noqa: E402
-from evidence import CANCELLED, EFFECTS, HTTPS, MINIMAL, MORE_RUNS, SQL, STARTING_WITH_TLS, USER, OVERRIDDEN  # noqa: E402
+from evidence import (CANCELLED, EFFECTS, HTTPS, MINIMAL, MORE_RUNS, OVERRIDDEN, SQL, STARTING_WITH_TLS,  # noqa: E402
+                      USER)
 from harness import claim, run_cases, wait_for  # noqa: E402
 from scene import Check, Scene  # noqa: E402
 
