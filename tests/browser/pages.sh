@@ -49,4 +49,5 @@ fi
 run graphs.js
 run racks.js
 run overviews.js
+run monitoring.js
 run pages.js

@@ -71,7 +71,7 @@ async function updatesShareAFrame(page, stage) {
     new MutationObserver((records) => sizes.push(records.filter((r) => r.target.nodeName === "TBODY").length))
       .observe(document.body, { childList: true, subtree: true });
     await new Promise(requestAnimationFrame);
-    for (const row of document.querySelectorAll("#nodes tbody tr")) {
+    for (const row of document.querySelectorAll("#nodes tbody tr, #hosts tbody tr")) {
       const data = JSON.stringify({ id: row.id, html: row.outerHTML.replace("</td>", "new</td>") });
       Reflect.get(window, "events").dispatchEvent(new MessageEvent("patch", { data }));
       await Promise.resolve(); // the observer runs

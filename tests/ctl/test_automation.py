@@ -56,7 +56,7 @@ def test_parts():
 
 def test_lists_of_nodes():
     for content, text in (("h1 127.0.0.1\r\n\r\n# spare\r\nh1\t127.0.0.2 # rack 2\r\n", "hosts:4:"),
-                          ("127.0.0.1", "hosts:1:"), ("", "names no node"),
+                          ("h1 127.0.0.1:ssh", "hosts:1:"), ("", "names no node"),
                           ("".join(f"h{n} 127.0.0.1:{n + 1}\n" for n in range(1001)), "hosts:1001:")):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
             pathlib.Path("hosts").write_bytes(content.encode(encoding))

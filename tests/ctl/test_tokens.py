@@ -40,12 +40,13 @@ class Tokens(unittest.TestCase):
         certificate = ssl.PEM_cert_to_DER_cert((self.dir / "https.crt").read_text())
         self.assertEqual(anna["fingerprint"], hashlib.sha256(certificate).hexdigest())
         self.assertEqual((self.dir / "https.key").stat().st_mode & 0o077, 0)
-        text = self.conf.read_text()
-        for part in (POLICY, 'read = "token"', '"0.0.0.0:7480"'):
+        self.assertEqual(self.conf.read_text(), POLICY)
+        text = (self.dir / "ephor.local.conf").read_text()
+        for part in ('read = "token"', '"0.0.0.0:7480"'):
             self.assertIn(part, text)
         self.assertEqual(self.token("invite", "ben")["fingerprint"], anna["fingerprint"])
         self.token("invite", "anna", status=4)
-        self.assertEqual(self.conf.read_text(), text)
+        self.assertEqual((self.dir / "ephor.local.conf").read_text(), text)
 
     def test_an_invitation_keeps_the_port_and_a_proxy(self):
         self.conf.write_text(POLICY + 'http : { listen = [ "127.0.0.1:81" ]; read = "open" };')

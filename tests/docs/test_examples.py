@@ -166,7 +166,7 @@ class Site(Daemon):
 
     def run(self, command: str) -> subprocess.CompletedProcess[str]:
         env = dict(os.environ, EPHOR_SOCKET=self.socket, TOKEN=self.token, SECRET=self.token, LC_ALL="C.UTF-8",
-                   PATH=f"{os.getcwd()}:{os.environ['PATH']}")
+                   VISUAL="true", PATH=f"{os.getcwd()}:{os.environ['PATH']}")
         return subprocess.run(["/bin/bash", "-c", command], env=env, capture_output=True, text=True, check=False,
                               stdin=subprocess.DEVNULL, timeout=60, cwd=self.work)
 

@@ -97,7 +97,7 @@ EFFECTS = [
     Effect("runbook", "https://example.org/help", "example.org/help", given={"_resting": True, "_page": True}),
     Effect("apply", ["wants=@NAME@"], "id=(vip/)?labelled", given={"_resting": True}),
     Effect("scope", "node", "id=node/", "not agent holder compare", given={"_resting": True}),
-    Effect("nodes", ["here"], "id=node/", "not agent holder compare", {"scope": "node"},
+    Effect("nodes", ["here"], "id=node/here/", "not agent holder compare", {"scope": "node"},
            {"_resting": True, "_unlisted": True}),
     Effect("interval", "1s", MORE_RUNS, "not passive compare"),
     Effect("interval", "1s", MORE_RUNS, "compare", given={"interval": "1d"}),
@@ -248,7 +248,8 @@ EFFECTS = [
 
 # An override has the effect of the setting that it replaces.
 OVERRIDDEN = [replace(effect, setting=f"overrides[].{effect.setting}",
-                      given={**effect.given, "overrides[].select": ["*"]})
+                      given={**effect.given, "overrides[].select": ["*"],
+                             **({"exclude": []} if effect.setting == "exclude" else {})})
               for effect in EFFECTS if not effect.needs and effect.setting in (
                   "warning", "critical", "swap_warning", "swap_critical", "inodes_warning", "inodes_critical", "slow",
                   "exclude", "items")]

@@ -28,7 +28,8 @@ def read_schema():
 TYPES, SETTINGS = read_schema()
 PAIRS = [(kind, effect) for effect in EFFECTS + OVERRIDDEN
          for kind in SETTINGS[effect.setting.removeprefix("overrides[].")]
-         if not effect.types or (kind in effect.types.split()) != effect.types.startswith("not ")]
+         if (not effect.types or (kind in effect.types.split()) != effect.types.startswith("not ")) and
+         (kind != "holder" or effect not in OVERRIDDEN)]  # It checks no node; see tests/conf/overrides.conf.
 SAMPLES = {effect.setting: effect.value for effect in EFFECTS}
 
 

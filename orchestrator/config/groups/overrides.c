@@ -96,6 +96,10 @@ void conf_rules_overrides(struct conf_issues *issues, const struct conf_doc *doc
     const struct conf_value *list = conf_value_child(check, "overrides");
     if (list == NULL || list->is_bad)
         return;
+    const struct conf_scope scope = conf_scope_of(doc, "checks.*", check);
+    if (conf_setting_is(&scope, "scope", "vip"))
+        conf_warn(issues, list,
+                  "it has no effect, because a check of a VIP has no node; remove it");
     bool *is_used = conf_arena_take(issues->arena, list->count + 1);
     CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
     {

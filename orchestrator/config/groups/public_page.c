@@ -44,7 +44,8 @@ void conf_rules_public(struct conf_issues *issues, struct conf_doc *doc)
     CONF_EACH_GROUP(entry, list)
     {
         struct conf_value *name = text_of(entry, "service");
-        bool has_services = conf_doc_map(doc, "services") != NULL;
+        bool has_services =
+            conf_doc_map(doc, "services") != NULL || conf_count(conf_doc_map(doc, "nodes")) == 0;
         if (name != NULL && conf_value_child(conf_doc_map(doc, "nodes"), name->text) == NULL)
             conf_refer(issues, name, conf_doc_map(doc, has_services ? "services" : "nodes"),
                        has_services ? "service" : "site or host");

@@ -238,6 +238,11 @@ int edit_config(const struct ctl *ctl)
     struct edit edit = {.main = NULL};
     json_t *daemon;
     size_t count;
+    if (getenv("VISUAL") == NULL && getenv("EDITOR") == NULL && !isatty(STDIN_FILENO)) {
+        out_error("there is no terminal for an editor: name a program in the variable EDITOR, or "
+                  "use 'ephorctl config pull' and 'ephorctl config apply'");
+        return CTL_FAILED;
+    }
     int code = open_cluster(ctl, &daemon, &files);
     edit.main = json_text(daemon, "path");
     if (code == CTL_OK)
