@@ -41,6 +41,8 @@ async function aFailingSiteComesFirstWithoutReloading(page) {
   broken = "/3";
   const first = page.locator("#hosts tbody tr").first();
   await waitFor("the failure", async () => /shop3\.example.*critical.*503/s.test(await first.innerText()));
+  await page.getByText('shop3.example reports "HTTP 503').first().waitFor();
+  claim(!(await page.locator("body").innerText()).includes("shop3.example on shop3"), "the site is named twice");
   await fitsBothScreens(page, "troubled");
   await first.locator("a").first().click();
   await page.waitForURL("**/nodes/shop3.example");

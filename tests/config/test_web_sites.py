@@ -41,6 +41,7 @@ def a_url_is_a_whole_check(d):
     Site.status = 503
     wait_for("the site is a problem", lambda: "shop" in str(d.view("status")["problems"]))
     wait_for("it is critical", lambda: states(d)["node/shop/shop"] == "critical")
+    wait_for("it is named once", lambda: d.view("status")["problems"][0]["text"].startswith("HTTP 503"))
     Site.status = 200
     wait_for("the outage is counted", lambda: states(d)["node/shop/shop"] == "ok" and outages(d).get("shop") == 1)
 

@@ -43,7 +43,9 @@ def exceed_setting(site, path, limit):
     *groups, name = path.replace("*", "x").split(".")
     said = ""
     for value in f"( {repeat('#', limit + 1, ',')} )", f"{{ {repeat('e# : {};', limit + 1)} }}":
-        text = "".join(f"{group} : {{ " for group in groups) + f"{name} = {value};" + " };" * len(groups)
+        text = f"{name} = {value};"
+        for group in reversed(groups):
+            text = f"{group[:-2]} = ( {{ {text} }} );" if group.endswith("[]") else f"{group} : {{ {text} }};"
         said += site.ctl("config", "check", site.write("ephor.conf", f'name = "test"; {text}'), status=1)
     expect(rf"ephor.conf:1: .*{name}: {limit + 1} entries are too many; at most {limit} are", said)
 
@@ -118,6 +120,13 @@ def comments(mib):
 def file_size(site, count):
     site.write("part.conf", comments(count))
     return 'include = [ "part.conf" ];'
+
+
+@row("MiB of the compressed files that the cluster holds")
+def stored_files(site, limit):
+    site.run(f"# {os.urandom((limit + 1) << 20).hex()}\n" + nodes(1))
+    site.configure(nodes(2), local="checkers = 1;")
+    expect("made from the active policy", site.ctl("config", "pull"))
 
 
 def secrets(site, sizes_mib):
@@ -595,7 +604,7 @@ def read_rows():
 def make_case(what, limit):
     def case(site):
         claim(limit is not None, f"doc/limits.md has no row '{what}'")
-        if re.fullmatch(r"(`[\w.*]+`(, )?)+", what):
+        if re.fullmatch(r"(`[\w.*\[\]]+`(, )?)+", what):
             for path in re.findall("`(.*?)`", what):
                 exceed_setting(site, path, limit)
         else:

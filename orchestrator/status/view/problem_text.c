@@ -99,8 +99,12 @@ static const char *write_check(const struct view *view, int32_t i, char text[LIN
     char output[LINE_SIZE];
     if (is_partial(view->core, i))
         return problem_write_partial(view->core, i, text);
-    text_format_words(text, LINE_SIZE, "%s: %s",
-                      core_check_name(view->core, core_check(view->core, i)),
+    const struct check *check = core_check(view->core, i);
+    const char *name = core_check_name(view->core, check);
+    /* A check that runs by itself gives its name to its node, which the problem names already. */
+    bool is_named =
+        check->scope == SCOPE_NODE && strcmp(name, core_node(view->core, check->target)->name) == 0;
+    text_format_words(text, LINE_SIZE, "%s%s%s", is_named ? "" : name, is_named ? "" : ": ",
                       problem_write_output(view, i, output));
     return text;
 }

@@ -360,7 +360,9 @@ static bool describe_check(const struct view *view, const struct finding *f, str
     const char *name = core_check_name(core, check),
                *node = view_node_name(view, survey_node(core, check));
     char subject[LINE_SIZE], output[LINE_SIZE], quote[WORST_SIZE];
-    if (check->scope == SCOPE_NODE)
+    if (check->scope == SCOPE_NODE && strcmp(name, node) == 0) /* It runs by itself. */
+        text_copy(subject, sizeof(subject), name);
+    else if (check->scope == SCOPE_NODE)
         text_format(subject, sizeof(subject), _("The check %s on %s"), name, node);
     else
         text_format(subject, sizeof(subject), _("The check %s of %s on %s"), name,
