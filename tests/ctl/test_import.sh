@@ -188,7 +188,7 @@ service_is() { # SERVICE EXIT-STATUS TEXT
 shows() { # WHAT TEXT
     ctl why "$1" 2>&1 | grep -q "$2"
 }
-wait_for 'a service works' service_is web-example-Greeting 0 'active on web.example'
+wait_for 'a service works' service_is web-example-Greeting 0 'active on web-example'
 wait_for 'another one does not' service_is printer-Paper 2 'SAID none at 127.0.0.2'
 lists_first_line() {
     ctl checks 2>&1 | grep 'SAID none at 127.0.0.2 *$'

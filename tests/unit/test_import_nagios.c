@@ -404,7 +404,7 @@ TEST(macros_are_expanded)
     ASSERT_COMMAND("/x '$ARG1$' b", "c", "\"/x\", \"\", \"b\"");
     ASSERT_HAS("$ARG1$ of 'c' is not set, and empty");
     ASSERT_COMMAND("/x $HOSTNAME$ $SERVICEDESC$ '$HOSTALIAS$' $_HOSTPORT$ '$$5'", "c",
-                   "\"/x\", \"$NODE$\", \"s\", \"The Web\", \"80\", \"$$5\"");
+                   "\"/x\", \"web.example\", \"s\", \"The Web\", \"80\", \"$$5\"");
     ASSERT_COMMAND("/x $HOSTADDRESS6$ $HOSTADDRESS6:db$", "c",
                    "\"/x\", \"2001:db8::1\", \"192.0.2.9\"");
     ASSERT_COMMAND("/x $HOSTADDRESS:db$ $_SERVICEX$ -", "c!a", "\"/x\", \"192.0.2.9\", \"-\"");
@@ -719,8 +719,8 @@ TEST(names_become_names)
         "define host {\n host_name a-very-long-name-of-a-host.in-a-very-long-domain.example\n}\n"
         "define host {\n host_name a-very-long-name-of-a-host.in-a-very-long-domain.test\n}\n");
     nagios_write(&nagios, &text);
-    ASSERT_HAS("  10.0.0.1 : {");
-    ASSERT_HAS("  10-0-0-1 : {");
+    ASSERT_HAS("  n-10-0-0-1 : {");
+    ASSERT_HAS("  n-10-0-0-1-2 : {");
     ASSERT_HAS("  n-True : {");
     ASSERT_HAS("  n- : {");
     ASSERT_HAS("  a-very-long-name-of-a-host-in-a-very-long-dom : {");

@@ -283,8 +283,6 @@ struct nagios_definition *nagios_match_next(struct nagios *nagios, struct nagios
 
 /* A name of ephor.conf(5) that nothing in the map has: "PING", then "PING-2". */
 const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, const char *text);
-/* The same for a text that is a valid name. */
-const char *nagios_take_slug(struct nagios *nagios, struct nagios_map *taken, const char *slug);
 
 void nagios_inherit(struct nagios *nagios);
 void nagios_assign(struct nagios *nagios);

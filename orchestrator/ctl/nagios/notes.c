@@ -253,14 +253,8 @@ bool nagios_wants(struct nagios *nagios, enum nagios_type type, const struct nag
 
 const char *nagios_take_name(struct nagios *nagios, struct nagios_map *taken, const char *text)
 {
-    char slug[NAME_SIZE];
+    char slug[NAME_SIZE], other[NAME_SIZE];
     name_from_text(slug, text);
-    return nagios_take_slug(nagios, taken, slug);
-}
-
-const char *nagios_take_slug(struct nagios *nagios, struct nagios_map *taken, const char *slug)
-{
-    char other[NAME_SIZE];
     struct nagios_entry *first = nagios_add(nagios, taken, slug);
     if (first->count++ == 0)
         return first->key;

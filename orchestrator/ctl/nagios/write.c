@@ -1,6 +1,5 @@
 /* What Nagios' configuration becomes: a node for each host, and for each service on a host one with
  * that member. Checks that are the same are written once. */
-#include "orchestrator/base/name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/ctl/nagios/import.h"
@@ -99,9 +98,7 @@ static const char *host_in(struct nagios *nagios, const char *address)
 static void name_host(struct writer *w, struct nagios_definition *host)
 {
     const char *name = nagios_get(host, "host_name"), *address = nagios_get(host, "address");
-    char wanted[NAME_SIZE];
-    name_from_host(wanted, name);
-    host->slug = nagios_take_slug(w->nagios, &w->nodes, wanted);
+    host->slug = nagios_take_name(w->nagios, &w->nodes, name);
     host->address = address != NULL ? address : name;
     if (conf_format_flaw(CONF_TYPE_HOST, host->address) == NULL)
         return;
