@@ -49,7 +49,7 @@ static int draw(struct series_file *file)
         .charts_max = SERIES_CHARTS_MAX,
         .service = "a",
         .count = 1};
-    query->sources[0] = (struct series_source){"a/b/c", "b"};
+    query->sources[0] = (struct series_source){.check = "a/b/c", .name = "b"};
     int err = series_file_read(file, query, &answer, &e);
     for (uint32_t i = 0; err == ERR_OK && i < answer.chart_count; i++) {
         struct value_axis axis = chart_value_axis(&answer.charts[i], query->grid.count);

@@ -305,7 +305,9 @@ static void warn_in_group(const struct audit *audit, const struct conf_scope *sc
         if (why != NULL && !asks_for_nothing(scope, v))
             conf_warn(audit->issues, v, "%s has no effect %s",
                       may_be_secret || v->count > 0 ? "it" : conf_value_quote(v, quote), why);
-        CONF_EACH_GROUP(group, strcmp(v->name, "overrides") == 0 ? NULL : v)
+        if (strcmp(v->name, "overrides") == 0)
+            continue;
+        CONF_EACH_GROUP(group, v)
         {
             const struct conf_scope part =
                 conf_scope_of(scope->doc, conf_row_prefix(row, prefix), group);
