@@ -394,7 +394,7 @@ int apply_config_on(const struct ctl *ctl, const char *base)
     struct sides sides;
     int code = open_sides(ctl, &sides);
     if (code == CTL_OK && base != NULL && strcmp(base, sides.digest) != 0) {
-        out_error("somebody has changed the configuration in the meantime: repeat this command");
+        out_error("someone has changed the configuration in the meantime: repeat this command");
         code = CTL_REFUSED;
     }
     if (code == CTL_OK)

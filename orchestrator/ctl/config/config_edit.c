@@ -189,7 +189,7 @@ static int refuse_if_overtaken(const struct ctl *ctl, const struct applied_files
     json_t *daemon;
     int code = open_cluster(ctl, &daemon, &files);
     if (code == CTL_OK && !applied_files_are_same(base, &files)) {
-        out_error("somebody has changed the configuration in the meantime: repeat this command");
+        out_error("someone has changed the configuration in the meantime: repeat this command");
         code = CTL_REFUSED;
     }
     applied_files_close(&files);

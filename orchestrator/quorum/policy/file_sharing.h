@@ -1,6 +1,6 @@
 /* Puts the text of this controller's files into the log, if they contain the active policy. Texts
  * that differ only in comments have the same policy, so the log's text is replaced only by one that
- * somebody has edited: a reload of a forgotten file changes nothing. */
+ * someone has edited: a reload of a forgotten file changes nothing. */
 #ifndef QUORUM_POLICY_FILE_SHARING_H
 #define QUORUM_POLICY_FILE_SHARING_H
 
