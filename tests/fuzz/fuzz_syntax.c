@@ -4,6 +4,7 @@
 #include "orchestrator/config/syntax/parse.h"
 #include "orchestrator/config/syntax/token.h"
 
+#include <ctype.h>
 #include <libconfig.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,13 +68,22 @@ static void compare(const struct conf_value *own, config_setting_t *other, const
     }
 }
 
-/* Does it have a blank that is none to libconfig? */
-static bool has_strange_blank(const char *text)
+static bool is_host_name(const struct conf_token *token)
+{
+    return token->kind == CONF_TOKEN_WORD &&
+           (isdigit((unsigned char)*token->text) || memchr(token->text, '.', token->size) != NULL);
+}
+
+/* Does it have a blank or a name that only Ephor accepts? */
+static bool goes_beyond_libconfig(const char *text)
 {
     struct conf_tokens tokens;
+    struct conf_token token;
     conf_tokens_init(&tokens, text, strlen(text));
-    while (conf_tokens_next(&tokens).kind != CONF_TOKEN_END)
-        ;
+    while ((token = conf_tokens_next(&tokens)).kind != CONF_TOKEN_END) {
+        if (is_host_name(&token))
+            return true;
+    }
     return tokens.blank != NULL || strchr(text, '\v') != NULL;
 }
 
@@ -89,11 +99,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size = strnlen((const char *)data, size);
     memcpy(text, data, size);
     memcpy(text + size, "\n", 2); /* libconfig wants one behind a comment */
-    if (conf_lex(&issues, &file, text, strlen(text), &long_string_line) &&
-        !has_strange_blank(text)) {
+    bool is_lexed = conf_lex(&issues, &file, text, strlen(text), &long_string_line);
+    const struct conf_value *own = is_lexed ? conf_parse(&issues, &file, text, strlen(text)) : NULL;
+    if (is_lexed && !goes_beyond_libconfig(text)) {
         config_t config;
         config_init(&config);
-        const struct conf_value *own = conf_parse(&issues, &file, text, strlen(text));
         bool is_read = config_read_string(&config, text) == CONFIG_TRUE;
         must((own != NULL) == is_read, "whether it can be read", NULL, text);
         if (own != NULL)
