@@ -54,5 +54,10 @@ for seed in 6058180 9026996 9051964 8025464 8056546 8030914; do
 done
 # A node answers again while a new leader still waits for the opinions of its partner.
 ./whole --servers 2 --scenario networks --seed 10069487 || exit 1
+# A stand-in whose own member is broken owns the link, and reaches no other node; the holder loses its
+# carrier before the other controller knows that they are a pair again.
+for seed in 10031009 11031578; do
+    ./whole --servers 2 --scenario networks --seed $seed || exit 1
+done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -1,6 +1,7 @@
 #include "orchestrator/quorum/pair/give_way.h"
 
 #include "orchestrator/core/ledger/ledger.h"
+#include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
 
@@ -19,7 +20,9 @@ static bool is_cut_off(const struct stalemate *s, const struct service *service)
         for (size_t k = 0; k < s->reach->n_unlinked; k++)
             if (strcmp(s->reach->unlinked[k], core_vip(s->core, i)->name) == 0)
                 return true;
-    return s->is_offline || s->cannot_keep || (s->reach != NULL && !s->reach->reachable);
+    /* An outranked controller has nothing to keep, and would serve as a stand-in. */
+    return s->is_offline || (s->cannot_keep && !s->is_outranked) ||
+           (s->reach != NULL && !s->reach->reachable);
 }
 
 static bool is_failing(const struct stalemate *s, int32_t member)
@@ -32,13 +35,19 @@ static bool is_failing(const struct stalemate *s, int32_t member)
     return s->is_leading && core_member(s->core, member)->verdict == STATE_CRITICAL;
 }
 
-/* A keeper neither ends a move, nor restores an address that the log has as lost. */
-static bool awaits_leader(const struct core *core, const struct service *s)
+static bool has_lost_addresses(const struct core *core, const struct service *s)
 {
     bool is_lost = s->vips != NONE;
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         is_lost &= core_vip(core, i)->phase == VIP_LOST;
-    return is_lost || (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
+    return is_lost;
+}
+
+/* A keeper neither ends a move, nor restores an address that the log has as lost. */
+static bool awaits_leader(const struct core *core, const struct service *s)
+{
+    return has_lost_addresses(core, s) ||
+           (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
 }
 
 struct reasons {
@@ -52,10 +61,12 @@ static bool note_service(const struct stalemate *s, int32_t i, struct reasons *f
     const struct service *service = core_service(core, i);
     bool is_stateless = repair_is_stateless(core, i), is_cut = is_cut_off(s, service);
     bool is_moving = !s->is_leading && is_stateless && awaits_leader(core, service);
+    if (data_hold_applies(core, i) && has_lost_addresses(core, service))
+        return true; /* It has no clients, and gets none before the controllers meet. */
     found->is_stuck |= is_moving;
     for (int32_t k = 0; k < service->member_count && !service->is_observed; k++) {
         int32_t member = service->member_first + k, node = core_member(core, member)->node;
-        found->could_serve |= node == s->own && !is_cut;
+        found->could_serve |= node == s->own && !is_cut && !is_failing(s, member);
         if (is_moving || !core_is_active(core, member))
             continue;
         if (node == s->other)
