@@ -206,6 +206,13 @@ static void count_answers(struct core *core, const struct check *check, int32_t 
     }
 }
 
+/* One controller runs a quiet check for all. After a restart, it is quiet before it has run. */
+static bool speaks_for_all(const struct core *core, const struct check *check)
+{
+    return check->is_quiet && (check->answers.known != 0 || core->rules < RULES_EVIDENCE ||
+                               distribution_has_observers(core, check));
+}
+
 /* Who cannot ask, or does not find the name, says nothing about the node. Controllers that stand by
  * for a check that is OK are presumed to agree: else one filtered port would look like a dead node.
  */
@@ -218,7 +225,7 @@ static void count_lost_checks(struct core *core, const struct check *check, int3
         return; /* A fence device also answers for a node that is dead. */
     if (check->is_opaque && check->scope == SCOPE_NODE && core->rules >= RULES_EVIDENCE)
         asked &= answers->lost; /* So may the plugin for its backup. */
-    else if (check->is_quiet)
+    else if (speaks_for_all(core, check))
         asked = SEAT_BIT(CONTROLLERS_MAX + 1) - 1;
     struct node *node = core_node(core, survey_node(core, check));
     for (uint32_t seat = 1; asked >> (seat - 1) != 0; seat++) {

@@ -208,7 +208,9 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
         stale_behind(core, i);
     }
     verdict_refresh_silence(core, i, effects);
-    if (tally.is_known && tally.state != node->told) {
+    /* A restart takes the results of a silent node, which does not make it well. */
+    bool is_masked = core->rules >= RULES_EVIDENCE && node->is_silent && tally.state == STATE_OK;
+    if (tally.is_known && tally.state != node->told && !is_masked) {
         char word[NAME_SIZE];
         journal_add(effects, severity_of(tally.state), EVENT_NODE, node->name, "is %s (was %s)%s",
                     state_name(tally.state), state_name((enum state)node->told),
