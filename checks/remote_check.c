@@ -158,7 +158,7 @@ void remote_checks_route(struct remote_checks *remote_checks, const Ephor__Check
     send_waiting(remote_checks);
 }
 
-static void judge(struct remote_check *remote_check, const Ephor__RemoteCheckDone *done)
+static void judge(const struct remote_check *remote_check, const Ephor__RemoteCheckDone *done)
 {
     int status = (int)(done->status & 0xff);
     struct exec_result result = {
@@ -188,6 +188,25 @@ static void judge(struct remote_check *remote_check, const Ephor__RemoteCheckDon
         agent_judge(&result, done->role, &remote_check->run->observation);
     if (done->timed_out) /* the node was reached */
         text_copy(remote_check->run->observation.reason, OBSERVATION_REASON_SIZE, "hung");
+}
+
+static struct plugin_limit limit_of(const Ephor__Check *check)
+{
+    return (struct plugin_limit){check->timeout_ms, check->timeout_state, true, check->is_script};
+}
+
+void remote_check_judge(const Ephor__Check *check, const Ephor__RemoteCheckDone *done,
+                        struct observation *observation)
+{
+    struct check_run run = {.context = NULL};
+    bool has_figures = check->kind == EPHOR__CHECK_KIND__NODE_FIGURE;
+    judge(&(struct remote_check){.run = &run,
+                                 .kind = check->kind,
+                                 .limit = limit_of(check),
+                                 .check = has_figures ? (Ephor__Check *)(uintptr_t)check : NULL},
+          done);
+    *observation = run.observation;
+    observation->duration_us = done->took_us;
 }
 
 /* Bytes of the message as text: its last one is a NUL. */
@@ -248,13 +267,12 @@ static int remote_check_start(struct check_run *run, const Ephor__Check *check)
     struct remote_check *remote_check = calloc(1, sizeof(*remote_check));
     if (remote_check == NULL)
         return ERR_NOMEM;
-    *remote_check = (struct remote_check){
-        .remote_checks = remote_checks,
-        .run = run,
-        .number = ++remote_checks->last,
-        .question = policy_question_hash(check),
-        .kind = check->kind,
-        .limit = {check->timeout_ms, check->timeout_state, true, check->is_script}};
+    *remote_check = (struct remote_check){.remote_checks = remote_checks,
+                                          .run = run,
+                                          .number = ++remote_checks->last,
+                                          .question = policy_question_hash(check),
+                                          .kind = check->kind,
+                                          .limit = limit_of(check)};
     remote_check->patience = timer_new(run->context->loop, on_patience, remote_check);
     if (remote_check->patience == NULL) {
         free(remote_check);

@@ -7,6 +7,7 @@
 #include "orchestrator/proto/ephor.pb-c.h"
 #include "orchestrator/sys/link.h"
 
+struct observation;
 struct remote_checks;
 
 /* NULL: out of memory. */
@@ -26,5 +27,9 @@ void remote_checks_route(struct remote_checks *remote_checks, const Ephor__Check
 
 /* What the actor brought back. */
 void remote_checks_take(struct remote_checks *remote_checks, const Ephor__RemoteCheckDone *done);
+
+/* Judges an answer that the caller has fetched itself. */
+void remote_check_judge(const Ephor__Check *check, const Ephor__RemoteCheckDone *done,
+                        struct observation *observation);
 
 #endif

@@ -172,19 +172,6 @@ groups:
             The changes in the file are not active. First: run 'ephord --check-config' there; it names the
             line.
 
-      - alert: EphorConfigDiffers
-        expr: |-
-          max by (cluster, controller) (
-            ephor_controller_file_differs and on (cluster, instance)
-            (ephor_raft_has_leader == 1 or on (cluster) ephor_raft_has_leader)) == 1
-        for: 30m
-        labels: {severity: info}
-        annotations:
-          summary: The file of {{ $labels.controller }} differs from the active policy
-          description: >-
-            Applying that file would change the policy of the whole cluster. First: run 'ephorctl config diff'
-            on {{ $labels.controller }}.
-
       - alert: EphorPaused
         expr: |-
           max by (cluster) (

@@ -255,7 +255,8 @@ static void suggest_first_words(const struct line *line)
 {
     const struct subcommand *subcommand;
     for (size_t i = 0; (subcommand = subcommand_at(i)) != NULL; i++)
-        suggest(line, subcommand->name, subcommand->help);
+        if (subcommand->group != HELP_UNLISTED)
+            suggest(line, subcommand->name, subcommand->help);
 }
 
 static void suggest_verbs(const struct line *line)

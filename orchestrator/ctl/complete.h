@@ -19,7 +19,8 @@ enum help_group {
     HELP_TRIALS,
     HELP_SETUP,
     HELP_TOOLS,
-    HELP_GROUPS
+    HELP_GROUPS,
+    HELP_UNLISTED, /* Another command does the same, and only that one is taught. */
 };
 
 struct subcommand {

@@ -272,7 +272,7 @@ json_t *make_planned_move(const json_t *status, const char *service, const char 
 /* Returns the member with the highest priority that is fit or active, or NULL. */
 const json_t *find_best_member(const json_t *service);
 
-/* Show what becomes of the services on a node in maintenance, and ask. */
+/* Shows what becomes of the services on a node in maintenance, and asks, if any is active there. */
 int ask_to_empty(const struct ctl *ctl);
 
 /* "2h" from now on, the next "22:00" of this machine's clock, or a date with a time. False: the
@@ -351,6 +351,8 @@ int diff_config(const struct ctl *ctl);
 int apply_config(const struct ctl *ctl);
 int apply_config_on(const struct ctl *ctl, const char *base); /* only if that digest is active */
 int pull_config(const struct ctl *ctl);
+/* For commands that change the files. Where this fails, they find the files outdated. */
+void pull_config_if_unedited(const struct ctl *ctl);
 int edit_config(const struct ctl *ctl);
 int show_config_history(const struct ctl *ctl);
 int rollback_config(const struct ctl *ctl);

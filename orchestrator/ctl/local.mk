@@ -98,6 +98,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/config/change_details.c orchestrator/ctl/config/change_details.h \
 	orchestrator/ctl/config/check_config.c \
 	orchestrator/ctl/config/try_sources.c \
+	orchestrator/ctl/config/check_on_node.c orchestrator/ctl/config/check_on_node.h \
 	orchestrator/ctl/config/check_run.c \
 	orchestrator/ctl/config/check_trials.c orchestrator/ctl/config/check_trials.h \
 	orchestrator/ctl/config/config.c \
@@ -138,6 +139,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/node_add.c \
 	orchestrator/ctl/setup/node_edit.c orchestrator/ctl/setup/node_edit.h \
 	orchestrator/ctl/setup/node_inspect.c orchestrator/ctl/setup/node_inspect.h \
+	orchestrator/ctl/setup/node_question.c orchestrator/ctl/setup/node_question.h \
 	orchestrator/ctl/setup/listener.c orchestrator/ctl/setup/listener.h \
 	orchestrator/ctl/setup/node_program.c orchestrator/ctl/setup/node_program.h \
 	orchestrator/ctl/setup/host_list.c orchestrator/ctl/setup/host_list.h \

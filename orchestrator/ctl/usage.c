@@ -18,8 +18,7 @@ static const struct {
     const char *name, *risk;
 } risks[] = {
     {OPTION_STOPPED, "  --stopped       ",
-     "you confirm that it no longer runs on its old node; if it does, it will run twice. Where "
-     "Ephor cannot stop it, --yes confirms that too"},
+     "you confirm that it no longer runs on its old node; if it does, it will run twice"},
     {OPTION_ACCEPT_LOSS, "  --accept-loss   ", "go on although writes of clients may be lost"},
     {OPTION_OUTAGE, "  --allow-outage  ", "go on although a service cannot work without the node"},
 };

@@ -387,7 +387,7 @@ static bool would_skip_stop(const struct core *core, const char *name, char why[
     const char *node = core_skippable_stop(core, dependency_head(core, service));
     if (node != NULL)
         text_format(why, LINE_SIZE,
-                    "%s may still run on %s: stop it there, then run 'ephorctl failover %s "
+                    "%s may still run on %s: stop it there, then run 'ephorctl switchover %s "
                     "--stopped'",
                     name, node, name);
     return node != NULL;

@@ -44,6 +44,7 @@ def a_url_is_a_whole_check(d):
     wait_for("it is named once", lambda: d.view("status")["problems"][0]["text"].startswith("HTTP 503"))
     Site.status = 200
     wait_for("the outage is counted", lambda: states(d)["node/shop/shop"] == "ok" and outages(d).get("shop") == 1)
+    claim("there is no" in d.ctl("availability", "nope", status=1), "a wrong name is accepted")
 
 
 def the_overview_lists_sites_and_hosts(d):
@@ -58,6 +59,14 @@ def an_override_is_part_of_the_policy(d):
     claim("active policy" in d.ctl("config", "diff", shown), d.ctl("config", "show"))
     other = d.write("other.conf", (d.work / "shown.conf").read_text().replace('[ "1" ]', '[ "2" ]'))
     claim("overrides" in d.ctl("config", "diff", other, "--no-failures", status=1), "the change is not shown")
+
+
+def the_name_of_a_node_attaches_a_check_also_next_to_services(d):
+    file = d.write("named.conf", """
+        nodes : { n1 : { address = "127.0.0.1"; transport = "none"; }; };
+        services : { web : { mode = "observe"; members = ( { node = "n1"; } ); }; };
+        checks : { own : { command = [ "/bin/true" ]; apply = [ "n1" ]; failover = false; }; };""")
+    claim("node/n1/own" in d.ctl("check", "run", "own", "--config", file), "it is not a check of the node")
 
 
 def one_file_restores_everything(d):
@@ -75,6 +84,8 @@ def one_file_restores_everything(d):
     with sqlite3.connect(d.path("damaged")) as db:
         db.execute("UPDATE backup_files SET bytes = x'00' WHERE name = 'archive.db'")
     claim("damaged" in d.ctl("cluster", "restore", d.path("damaged"), *where, status=1) and not home.exists(), "used")
+    os.truncate(d.path("damaged"), os.path.getsize(backup) // 2)
+    claim("copy it again" in d.ctl("cluster", "restore", d.path("damaged"), *where, status=1), "wrong advice")
     d.ctl("cluster", "restore", backup, *where)
     claim((home / "link").read_text() == "s" * 40 and (home / "keys/secret").stat().st_mode & 0o777 == 0o640, "keys")
     claim(os.path.getsize(d.path("state/history/series.db")) > 0, "the graphs are lost")
@@ -108,4 +119,5 @@ with Daemon() as daemon:
         }};""", local="checkers = 1;")
     daemon.start()
     run_cases([a_url_is_a_whole_check, the_overview_lists_sites_and_hosts, an_override_is_part_of_the_policy,
+               the_name_of_a_node_attaches_a_check_also_next_to_services,
                one_file_restores_everything, setup_takes_lists_as_people_have_them], daemon)

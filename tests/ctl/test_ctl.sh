@@ -102,6 +102,8 @@ ask 3 'Usage: check_ephor' --help
 ask 3 'check_ephor (ephor)' --version
 
 # Asking.
+check "the help has one command for each task" \
+    [ "$(ctl --help | grep -cE '^  (switchover|failover|failback|drain|maintenance|journal|events) ')" = 3 ]
 run 1 'add --yes' failover web
 run 1 'Clients of web would be interrupted for less than a second.' switchover web
 run 0 'web is active on n2' failover web --yes --wait --reason 'a test'
@@ -156,7 +158,7 @@ run 4 "paused by root via ephorctl and would not act if the drill failed; run 'e
 ctl resume >/dev/null
 run 0 'web is active on n2, after' switchover web --to n2 --yes
 run 0 'no service is active on n2, after' drain n2 --for 2h --yes
-run 4 "n2 is in maintenance; 'ephorctl maintenance n2 --off' ends that" drill web --probe none --yes
+run 4 "n2 is in maintenance; 'ephorctl drain n2 --off' ends that" drill web --probe none --yes
 # Two services fell with one entry: both are in the report of that number.
 run 0 'web: move from n2 to n1: its node is in maintenance (rule 6, drain); is active on n1, ' report
 number=$(ctl report | awk '/web: move from n2 .*maintenance/ { print $1 }')

@@ -431,7 +431,7 @@ class Rounds:
         wait_for("Ephor reacts", has_reacted, PATIENCE, 0.25)
 
     def accept_loss(self):
-        advice = re.search(r"to go on: ephorctl (failover web --to n\d --accept-loss)", self.lab.problems())
+        advice = re.search(r"to go on: ephorctl (switchover web --to n\d --accept-loss)", self.lab.problems())
         if advice:
             self.ctl(*advice.group(1).split(), "--yes")
 

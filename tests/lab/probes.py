@@ -52,7 +52,7 @@ def an_unreachable_member_may_be_active(lab):
     lab.in_journal("rule 48, probe-first.*may be active on n2", 40)
     claim(lab.ctl("failover", "web", "--to", "n1", "--yes", check=False).returncode != 0 and not runs(lab, 1),
           "it was started without a declaration")
-    lab.ctl("failover", "web", "--stopped", "--yes")
+    lab.ctl("switchover", "web", "--stopped", "--yes")
     wait_for("web is steady on n1", lambda: lab.is_settled("n1"), 30)
     lab.lab("heal", 2)
     wait_for("it is stopped on n2", lambda: not runs(lab, 2), 40)

@@ -138,7 +138,7 @@ def write(path: str, text: str) -> None:
 def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     """No controller has its host key. The others then have outdated files, and are not advised to apply them."""
     cluster: Any = lab.cluster
-    c1, c2, _ = cluster.all
+    c1, c2, c3 = cluster.all
     write(lab.path("known_hosts"), "".join(read(lab.path("known_hosts")).splitlines(True)[:2]))
     before, keys = read(lab.path("ephor.conf")), read(lab.path("n3", "authorized_keys"))
     add = ("node", "add", "n3", "10.77.0.13")
@@ -161,6 +161,8 @@ def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     claim("c2: its file" not in problems_of(c2), "an outdated file is a problem")
     for command in (("status",), ("cluster", "status"), ("config", "history")):
         claim("config apply" not in c2.ctl(*command).stdout, f"{command} advises to undo the change")
+    edit = 'roll : { commands = [ "true" ]; };\n'
+    write(os.path.join(c2.home, "ephor.conf"), read(os.path.join(c2.home, "ephor.conf")) + edit)
     done = run_on(lab, c2, "node", "add", "n1", "--yes")
     claim(done.returncode == 4 and "is outdated" in done.stderr and "--dry-run" in done.stderr, f"{done}")
     shown = c2.ctl("config", "show").stdout
@@ -169,6 +171,8 @@ def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     write(os.path.join(c2.home, "ephor.conf"), shown + own[own.index("local : {"):own.index("nodes : {")])
     claim("unchanged" in c2.ctl("config", "apply").stdout, "what config show printed is another policy")
     wait_for("the file of c2 is current", lambda: not c2.cluster()["file_differs"])
+    done = run_on(lab, c3, "node", "add", "n3", "--yes")
+    claim(done.returncode == 0 and "10.77.0.13" in read(os.path.join(c3.home, "ephor.conf")), f"unedited: {done}")
 
     lab.edit(tuple(read(lab.path(node, "host_key.pub")).split()[1] for node in ("n3", "n1")))
     done = run_on(lab, c1, "node", "add", "n3", "--yes")

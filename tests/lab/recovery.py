@@ -301,6 +301,7 @@ def a_slow_stop_is_waited_for_and_a_hung_one_is_not_trusted(lab):
     lab.lab("stop-service", 2)
     lab.in_journal("nothing is done \\(rule 16, stop-failed\\): it may still run on n2: stop it", 30)
     claim(not runs(lab, 1), "it was started although it may still run")
+    claim(lab.ctl("switchover", "web", "--yes", check=False).returncode != 0, "--yes has declared it stopped")
     wait_for("it does as it is told, now that it was stopped by hand", lambda: lab.ctl(
         "failover", "web", "--to", "n1", "--yes", check=False).returncode == 0)
     wait_for("web is steady on n1", lambda: lab.is_settled("n1") and runs(lab, 1), 20)

@@ -159,7 +159,7 @@ def the_newest_member_is_promoted_and_an_operator_accepts_more_loss(lab):
     set_positions(lab, "", "standby 150", "primary 200")
     wait_for("the lag is shown", lambda: "it is 50 behind the primary" in lab.problems())
     lab.lab("stop-service", 3)
-    advice = "n2 lacks 50 (max_lag is 10); to go on: ephorctl failover web --to n2 --accept-loss"
+    advice = "n2 lacks 50 (max_lag is 10); to go on: ephorctl switchover web --to n2 --accept-loss"
     wait_for("an operator has to decide", lambda: advice in lab.ctl("why", "web").stdout)
     claim(advice in lab.problems(), lab.problems())
     wait_for("the headline says so", lambda: "Ephor waits, because data could be lost." in lab.ctl("status").stdout)

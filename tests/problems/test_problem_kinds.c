@@ -528,7 +528,7 @@ static const struct {
     {service_is_paused, service_is_down, "'ephorctl resume web'"},
     {cluster_is_paused, node_is_down, "'ephorctl resume'"},
     {active_node_is_frozen, service_is_down, "/run/ephor/freeze on n1"},
-    {standby_is_drained, node_is_down, "'ephorctl maintenance n2 --off'"},
+    {standby_is_drained, node_is_down, "'ephorctl drain n2 --off'"},
 };
 
 TEST(the_advice_for_an_outage_names_what_holds_ephor_back, .rows = COUNT_OF(holds))

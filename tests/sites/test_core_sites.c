@@ -194,7 +194,7 @@ TEST(test_without_a_budget_only_an_operator_moves_it)
     bench_reach(&b, "n3", false);
     bench_reach(&b, "n1", false);
     bench_wait(&b, 700000);
-    ck_assert_why("run 'ephorctl failover web'");
+    ck_assert_why("run 'ephorctl switchover web'");
     bench_ask(&b, VERB_FAILOVER, "web", "");
     finish_move("n1", "n2");
 }

@@ -24,6 +24,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import administration  # noqa: E402,F401
 import ansible_role  # noqa: E402
 import endurance  # noqa: E402
+import first_day  # noqa: E402
 import group_steps  # noqa: E402,F401
 import nagios_cutover  # noqa: E402
 import postgres_unit  # noqa: E402
@@ -41,7 +42,7 @@ ENDING = ["final-failover", "repair:final-failover", "purge+"]
 PACKAGED = ("actions", "checks", "debian", "etc", "orchestrator", "packaging")
 GUIDES = {"nagios_cutover": nagios_cutover.follow, "postgres_unit": postgres_unit.follow,
           "tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
-          "tutorial_postgres": tutorial.postgres,
+          "tutorial_postgres": tutorial.postgres, "first_day": first_day.follow, "three_sites": first_day.three_sites,
           "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
 
 

@@ -199,7 +199,7 @@ TEST(test_a_node_that_holds_an_address_may_not_leave)
     draft.node_names[0] = "n7";
     ck_assert(!bench_adopt(&b, &draft));
     ck_assert_ptr_nonnull(strstr(b.refusal, "'n1' is not in the new policy but may still hold "
-                                            "10.0.0.1: first run 'ephorctl maintenance n1'"));
+                                            "10.0.0.1: first run 'ephorctl drain n1'"));
     ck_assert_str_eq(bench_active(&b), "n1");
     bench_ask(&b, VERB_FAILOVER, "web", "n2");
     bench_done(&b, ORDER_RELEASE, "n1");

@@ -70,7 +70,7 @@ TEST(test_rule_34_beyond_max_lag_nothing_is_stopped_and_an_operator_decides)
     bench_say(&b, 1, 0, STATE_CRITICAL);
     ck_assert_int_eq(bench_rule(&b), RULE_NEWEST_DATA);
     ck_assert_why("n2 lacks 20 (max_lag is 10); n3 lacks 11 (max_lag is 10); to go on: ephorctl "
-                  "failover web --to n3 --accept-loss");
+                  "switchover web --to n3 --accept-loss");
     bench_ask(&b, VERB_FAILOVER, "web", "n3");
     ck_assert_uint_eq(bench_order(&b, ORDER_DEMOTE, "n1"), 0);
     accept_loss("");

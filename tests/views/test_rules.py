@@ -108,7 +108,7 @@ CASES = {
     "messages that arrive": (3, ("c1",), {"ephor_notifications_total{receiver='ops',result='arrived'}": "0+3x480"},
                              set()),
     "a history that is not kept": (12, ("c2",), {"ephor_archive_ok{}": 0}, {"EphorHistoryNotWritten"}),
-    "another file": (32, ALL, {"ephor_controller_file_differs{controller='c2'}": 1}, {"EphorConfigDiffers"}),
+    "another file": (32, ALL, {"ephor_controller_file_differs{controller='c2'}": 1}, set()),
     "a pause": (20, ALL, {"ephor_paused{}": 1}, set()),
     "a forgotten pause": (250, ALL, {"ephor_paused{}": 1}, {"EphorPaused"}),
     "a service is down": (2, ALL, {"ephor_service_state_code{service='web'}": 2}, {"EphorServiceDown"}),

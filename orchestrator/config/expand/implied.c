@@ -90,6 +90,26 @@ static void note_listed(const struct conf_doc *doc, const struct conf_value *use
     }
 }
 
+static bool is_known_to_services(const struct conf_doc *doc, const char *word)
+{
+    CONF_EACH_GROUP(service, conf_doc_map(doc, "services"))
+    if (strcmp(service->name, word) == 0 ||
+        conf_value_child(conf_value_child(service, "labels"), word) != NULL)
+        return true;
+    return false;
+}
+
+static bool names_only_nodes(const struct conf_doc *doc, const struct conf_value *selectors)
+{
+    CONF_EACH_TEXT(word, selectors)
+    {
+        if (conf_value_child(conf_doc_map(doc, "nodes"), word->text) == NULL ||
+            is_known_to_services(doc, word->text))
+            return false;
+    }
+    return true;
+}
+
 static void imply_scope(const struct conf_doc *doc, struct conf_value *check, uint8_t listed,
                         bool has_services)
 {
@@ -97,7 +117,9 @@ static void imply_scope(const struct conf_doc *doc, struct conf_value *check, ui
     if (conf_count(conf_value_child(check, "nodes")) > 0)
         listed |= LISTED_BY_NODE;
     if (conf_count(conf_value_child(check, "apply")) > 0)
-        listed |= has_services ? LISTED_BY_SERVICE : LISTED_BY_NODE;
+        listed |= has_services && !names_only_nodes(doc, conf_value_child(check, "apply"))
+                      ? LISTED_BY_SERVICE
+                      : LISTED_BY_NODE;
     check->is_standalone = listed == 0 && (scope[0] == '\0' || strcmp(scope, "node") == 0) &&
                            !check->is_bad &&
                            conf_value_child(conf_doc_map(doc, "nodes"), check->name) == NULL &&

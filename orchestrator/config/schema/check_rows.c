@@ -23,8 +23,8 @@ const struct conf_row conf_check_rows[] = {
      .type = CONF_TYPE_MAP,
      .max = SERVICES_MAX,
      .element = CONF_TYPE_DOTTED_NAME,
-     .help = "Checks. Services and nodes list their checks, and apply adds checks by label or "
-             "name. One with a url or host of its own runs by itself."},
+     .help = "Checks. A service lists its checks, and apply gives a check to nodes. One with a url "
+             "or host of its own runs by itself."},
     USE("checks.*.use"),
     NOTES("checks.*"),
     ARRAY("checks.*.apply", SELECTOR, SELECTORS_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
@@ -32,7 +32,7 @@ const struct conf_row conf_check_rows[] = {
               "Selectors for the labels or names of nodes (with scope node) or services. The check "
               "applies to them in addition to those that list it."),
     ARRAY("checks.*.nodes", DOTTED_NAME, ENTRIES_MAX, .flags = CONF_FOR_OTHERS, .fallback = "[]",
-          .help = "Names of further nodes to which the check applies, with scope node."),
+          .help = "The same as the names of nodes in apply."),
     CHOICE("checks.*.type",
            "plugin|http|agent|holder|passive|compare|" HOSTS "|" NODE_FIGURES "|host",
            .fallback = "\"plugin\"",

@@ -30,7 +30,7 @@ const struct conf_row conf_node_rows[] = {
          .help = "SSH host key of the node, which all controllers accept in addition to "
                  "ssh.known_hosts. ephorctl node add writes it."),
     ARRAY("nodes.*.checks", DOTTED_NAME, ENTRIES_MAX, .fallback = "[]",
-          .help = "Checks of the node, with scope node."),
+          .help = "The same as this node's name in apply of these checks."),
     TEXT("nodes.*.site", NAME, 47, FIELD(Node, site),
          .help = "Site in which the node is. It is also the node's label \"site\"."),
     ARRAY("nodes.*.parents", DOTTED_NAME, PARENTS_MAX, .fallback = "[]",

@@ -73,9 +73,10 @@ static bool has_failed_stop(struct wish *w)
                     node->name,
                     rule_time_left(w->core, w->trace, order_retry_ms(w->core, s), wait));
     else
-        rule_decide(w->d, w->trace, RULE_STOP_FAILED,
-                    "it may still run on %s: stop it there, then 'ephorctl failover %s --to NODE'",
-                    node->name, service_name(s));
+        rule_decide(
+            w->d, w->trace, RULE_STOP_FAILED,
+            "it may still run on %s: stop it there, then 'ephorctl switchover %s --stopped'",
+            node->name, service_name(s));
     return true;
 }
 

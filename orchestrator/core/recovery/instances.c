@@ -134,8 +134,8 @@ static bool needs_choice(const struct core *core, const struct service *s, struc
     else
         rule_decide(
             d, trace, RULE_PROBE_FIRST,
-            "it is active on both %s and %s: keep one with 'ephorctl failover %s --to NODE'", first,
-            second, service_name(s));
+            "it is active on both %s and %s: keep one with 'ephorctl switchover %s --to NODE'",
+            first, second, service_name(s));
     return true;
 }
 
@@ -343,9 +343,10 @@ static void describe_rival(const struct core *core, int32_t member, char text[LI
     else if (s->active != NONE && core_member(core, s->active)->verdict != STATE_CRITICAL)
         text_format(text, LINE_SIZE, _("it may be active on %s, too (%s)"), node->name, obstacle);
     else
-        text_format(text, LINE_SIZE,
-                    _("it may be active on %s (%s); if not, run 'ephorctl failover %s --stopped'"),
-                    node->name, obstacle, service_name(s));
+        text_format(
+            text, LINE_SIZE,
+            _("it may be active on %s (%s); if not, run 'ephorctl switchover %s --stopped'"),
+            node->name, obstacle, service_name(s));
 }
 
 enum rival instances_find_rival(const struct core *core, int32_t target, struct rule_trace *trace,

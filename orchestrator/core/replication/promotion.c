@@ -378,7 +378,7 @@ static void write_refusal(const struct judge *j, const char *reasons, int32_t ac
     char advice[LINE_SIZE / 2 + NAME_SIZE] = "";
     if (acceptable != NONE)
         text_format(advice, sizeof(advice),
-                    _("; to go on: ephorctl failover %s --to %s --accept-loss"), service,
+                    _("; to go on: ephorctl switchover %s --to %s --accept-loss"), service,
                     core_node_of(j->core, acceptable)->name);
     text_copy_words(why, LINE_SIZE - strlen(advice),
                     reasons[0] == '\0' ? _("no member is fit") : reasons);

@@ -38,7 +38,7 @@ bool data_hold_decides(const struct core *core, int32_t service, struct rule_tra
     if (core->parting.hold == DATA_HOLD_NONE)
         rule_decide(d, trace, RULE_TWO_HISTORIES,
                     "two copies may have been written to: back up both, then choose one with "
-                    "'ephorctl failover %s --to NODE --accept-loss'",
+                    "'ephorctl switchover %s --to NODE --accept-loss'",
                     service_name(core_service(core, service)));
     else if (core->parting.partner != 0 && core->at_ms < core->parting.proof_ms)
         await_proof(core, trace, d);

@@ -57,7 +57,7 @@ static bool lacks_declaration(const struct core *core, int32_t service, const st
         return false;
     text_format(reply, LINE_SIZE,
                 "%s may still run on %s, which is unreachable: stop it there, then run 'ephorctl "
-                "failover %s --stopped'",
+                "switchover %s --stopped'",
                 name, node, name);
     return true;
 }

@@ -107,9 +107,9 @@ bool planned_move_lacks_route(const struct core *core, int32_t service, int32_t 
         fault =
             was_unreached
                 ? _("the address did not work there last time; once that is mended, use 'ephorctl "
-                    "failover'")
+                    "switchover'")
                 : _("it did not export the address last time; once that is mended, use 'ephorctl "
-                    "failover'");
+                    "switchover'");
     }
     if (fault == NULL || !planned_move_is_optional(core, service, from, rule) ||
         route_fault(core, dependency_member_on(core, service, from)) != NULL)

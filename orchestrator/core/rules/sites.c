@@ -80,8 +80,8 @@ static bool has_budget(const struct core *core, const struct service *s, enum ru
     char wait[32];
     if (next_ms == NEVER_MS) {
         rule_decide(d, trace, RULE_SITE_BUDGET,
-                    "only an operator may move it out of site %s: run 'ephorctl failover %s'", name,
-                    service_name(s));
+                    "only an operator may move it out of site %s: run 'ephorctl switchover %s'",
+                    name, service_name(s));
         return false;
     }
     if (!settings_limit_site_moves(settings))

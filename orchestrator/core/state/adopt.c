@@ -354,7 +354,7 @@ static bool holders_stay(const struct core *fresh, const struct core *old, char 
         const char *name = core_node(old, vip->holder)->name;
         int32_t i = core_find_node(fresh, name);
         text_format(refusal, LINE_SIZE,
-                    "node '%s' %s but may still hold %s: first run 'ephorctl maintenance %s' and "
+                    "node '%s' %s but may still hold %s: first run 'ephorctl drain %s' and "
                     "wait until it holds nothing",
                     name,
                     i == NONE ? "is not in the new policy"
@@ -404,7 +404,7 @@ static bool runners_stay(const struct core *fresh, const struct core *old, char 
         if (find_member(fresh, old, runner) != NONE && is_same_machine(fresh, old, node))
             continue;
         text_format(refusal, LINE_SIZE,
-                    "service '%s' may still run on '%s', which %s: first run 'ephorctl failover "
+                    "service '%s' may still run on '%s', which %s: first run 'ephorctl switchover "
                     "%s' and wait until it runs elsewhere",
                     service_name(s), core_node(old, node)->name,
                     core_find_service(fresh, service_name(s)) == NONE

@@ -162,8 +162,15 @@ static int restore_all(const struct ctl *ctl, struct backup_counts *counts, stru
     char dir[PATH_MAX];
     const char *path = ctl->operands[1];
     int err = backup_files_verify(path, e);
+    if (err == ERR_CORRUPT) /* The store's advice is to restore a backup. */
+        return err_set(e, err, "%s is damaged or incomplete: copy it again, or use another backup",
+                       path);
     if (err == ERR_OK && find_config_dir(ctl, dir) != NULL)
         err = backup_files_restore_config(path, dir, counts, e);
+    else if (err == ERR_OK)
+        fputs("The keys and the configuration are not restored. For those, add --config with the "
+              "path of an ephor.conf in a directory such as /etc/ephor.\n",
+              stderr);
     if (err != ERR_OK)
         return err;
     if (counts->config > 0)

@@ -1,4 +1,4 @@
-/* ephorctl maintenance: take the services from a node, or give it back. */
+/* ephorctl drain: take the services from a node, or give it back. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/ctl/ctl.h"
@@ -37,9 +37,13 @@ int ask_to_empty(const struct ctl *ctl)
     char encoded[QUERY_SIZE], query[QUERY_SIZE];
     text_format(query, sizeof(query), "allow_outage=%d&maintenance=%s", ctl->roll.allows_outage,
                 ctl_encode(encoded, sizeof(encoded), ctl->operands[0]));
+    bool is_used;
+    int code = find_services(ctl, &is_used);
+    if (code != CTL_OK || !is_used)
+        return code;
     if (!ctl->is_json)
         puts("What will happen:");
-    int code = ctl->is_json ? CTL_OK : print_forecast(ctl, query);
+    code = ctl->is_json ? CTL_OK : print_forecast(ctl, query);
     return code == CTL_OK && !ask_yes(ctl, "Move its services away?") ? CTL_FAILED : code;
 }
 
@@ -56,9 +60,6 @@ int ask_maintenance(const struct ctl *ctl)
 {
     if (rejects_site(ctl))
         return CTL_USAGE;
-    bool is_used = false;
-    int code = ctl->is_off || ctl->says_yes ? CTL_OK : find_services(ctl, &is_used);
-    if (code == CTL_OK && is_used)
-        code = ask_to_empty(ctl);
+    int code = ctl->is_off || ctl->says_yes ? CTL_OK : ask_to_empty(ctl);
     return code == CTL_OK ? set_maintenance(ctl) : code;
 }

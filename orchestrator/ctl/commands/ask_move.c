@@ -1,5 +1,6 @@
-/* ephorctl failover, switchover, failback, drain: services that go elsewhere because somebody wants
- * it. Each shows what will happen, from the rules themselves, asks, and most stay until it is over.
+/* ephorctl switchover, switchover, failback, drain: services that go elsewhere because somebody
+ * wants it. Each shows what will happen, from the rules themselves, asks, and most stay until it is
+ * over.
  */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/words.h"
@@ -173,7 +174,7 @@ json_t *make_planned_move(const json_t *status, const char *name, const char *to
     if (json_object_get(service, "unconfirmed_stop") != NULL || !may_be_skipped)
         return make_move(service, to, reason, false);
     out_error("%s may still run on %s, and this version of ephord would skip the stop: stop it "
-              "there, then run 'ephorctl failover %s'",
+              "there, then run 'ephorctl switchover %s --stopped'",
               name, active, name);
     return NULL;
 }
@@ -204,9 +205,9 @@ static const char *home_of(const json_t *service)
 static int request_move(const struct ctl *ctl, const json_t *status, const json_t *service,
                         struct move *move, enum move_kind kind)
 {
-    move->is_stopped = kind == MOVE_FAILOVER &&
-                       (ctl->is_stopped || json_text(service, "unconfirmed_stop")[0] != '\0');
-    json_t *body = kind == MOVE_FAILOVER
+    move->is_stopped = ctl->is_stopped ||
+                       (kind == MOVE_FAILOVER && json_text(service, "unconfirmed_stop")[0] != '\0');
+    json_t *body = kind == MOVE_FAILOVER || move->is_stopped
                        ? make_move(service, move->to, ctl->reason, move->is_stopped)
                        : make_planned_move(status, move->service, move->to, ctl->reason);
     if (body == NULL)
@@ -372,12 +373,10 @@ int ask_drain(const struct ctl *ctl)
         return drain_site(ctl);
     if (rejects_site(ctl))
         return CTL_USAGE;
-    if (ctl->is_off)
-        return set_maintenance(ctl);
-    int code = ask_to_empty(ctl);
+    int code = ctl->is_off ? CTL_OK : ask_to_empty(ctl);
     if (code == CTL_OK)
         code = set_maintenance(ctl);
-    if (code != CTL_OK)
+    if (code != CTL_OK || ctl->is_off)
         return code;
     json_t *leaving = json_object(), *were_on = json_object();
     code = wait_for_drain(ctl, leaving, were_on);

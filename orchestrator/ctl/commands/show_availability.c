@@ -142,6 +142,21 @@ static int add_nodes(const struct ctl *ctl, const char *query, json_t *availabil
     return code;
 }
 
+/* A name without data in the period is no mistake if the object exists. */
+static int require_object(const struct ctl *ctl, const char *name)
+{
+    json_t *status;
+    int code = ctl_get_about(ctl, name, &status);
+    if (code == CTL_OK && json_find(json_object_get(status, "services"), "name", name) == NULL &&
+        json_find(json_object_get(status, "nodes"), "name", name) == NULL) {
+        out_error("there is no service, site or host '%s'; 'ephorctl availability' lists them",
+                  name);
+        code = CTL_FAILED;
+    }
+    json_decref(status);
+    return code;
+}
+
 int show_availability(const struct ctl *ctl)
 {
     char path[1024], name[512], period[128];
@@ -153,6 +168,9 @@ int show_availability(const struct ctl *ctl)
     if (code == CTL_OK && ctl->operand_count == 0)
         code = add_nodes(ctl, path, availability);
     const json_t *objects = json_object_get(availability, "objects");
+    if (code == CTL_OK && ctl->operand_count > 0 && json_array_size(objects) == 0 &&
+        !ctl->is_json && !wants_rows(ctl))
+        code = require_object(ctl, ctl->operands[0]);
     if (code != CTL_OK) {
         json_decref(availability);
         return code;
@@ -162,7 +180,7 @@ int show_availability(const struct ctl *ctl)
     else if (ctl->wants_html)
         print_html(availability);
     else if (json_array_size(objects) == 0 && !wants_rows(ctl))
-        puts("There is no data for that time or that name.");
+        puts("There is no data for that time.");
     else
         table_print_all(ctl, wants_rows(ctl) ? sheet_columns : columns, objects);
     json_decref(availability);

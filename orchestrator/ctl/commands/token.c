@@ -231,6 +231,8 @@ static int invite(const struct ctl *ctl)
         return CTL_USAGE;
     }
     int code = make_token(ctl, text, line);
+    if (code == CTL_OK && ctl->config == NULL) /* The new settings need a reload. */
+        pull_config_if_unedited(ctl);
     if (code == CTL_OK)
         code = token_file_open(&file, ctl, ctl->operands[1]);
     if (code == CTL_OK && file.conf == NULL)

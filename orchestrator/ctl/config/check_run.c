@@ -8,6 +8,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/file_kinds.h"
+#include "orchestrator/ctl/config/check_on_node.h"
 #include "orchestrator/ctl/config/check_trials.h"
 #include "orchestrator/ctl/ctl.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -288,9 +289,26 @@ static void print_seen(const struct try *try)
         print_lines("the target serves, so this causes no restart or failover");
 }
 
+static int try_on_node(struct try *try, const Ephor__Node *node)
+{
+    struct conf *own =
+        try->conf != NULL ? NULL : load(ctl_config_path(try->ctl), CONF_ELSEWHERE, try->ctl);
+    const struct conf *conf = try->conf != NULL ? try->conf : own;
+    bool is_run = conf != NULL && check_on_node_run(conf_local(conf), node, try->check, &try->seen);
+    conf_free(own);
+    if (is_run)
+        print_seen(try);
+    else
+        fprintf(stderr, "For its latest result, run: ephorctl checks %s\n", try->check->id);
+    return is_run ? (int)try->seen.state : EPHOR__STATE__STATE_UNKNOWN;
+}
+
 /* The exit status is that of a plugin. */
 static int try_check(struct try *try)
 {
+    const Ephor__Node *node = check_on_node_find(try->context.policy, try->check);
+    if (node != NULL)
+        return try_on_node(try, node);
     if (try->ctl->wants_debug && !try->ctl->is_json) {
         try->context.on_step = on_step;
         try->context.step_data = try;

@@ -90,6 +90,32 @@ int pull_config(const struct ctl *ctl)
     return code;
 }
 
+static bool has_recent_policy(const json_t *daemon)
+{
+    char digest[DIGEST_SIZE];
+    if (find_digest(json_text(daemon, "path"), digest))
+        FOR_EACH_JSON (policy, json_object_get(daemon, "history"))
+            if (digest_matches(digest, json_text(policy, "digest")))
+                return true;
+    return false;
+}
+
+void pull_config_if_unedited(const struct ctl *ctl)
+{
+    struct applied_files files = {.set = NULL};
+    struct errbuf e;
+    char digest[DIGEST_SIZE];
+    size_t count;
+    json_t *daemon = ctl_ask(ctl, "/api/v1/config", ELECTION_MS, &e);
+    const char *main = json_text(daemon, "path");
+    if (main[0] == '/' && find_digest(main, digest) &&
+        !digest_matches(digest, json_text(daemon, "digest")) && has_recent_policy(daemon) &&
+        applied_files_fetch(ctl, &files) == CTL_OK && !files.is_generated)
+        applied_files_write(ctl, &files, main, &count);
+    applied_files_close(&files);
+    json_decref(daemon);
+}
+
 /* ---------------------------------------------------------------- edit */
 
 struct edit {
@@ -101,12 +127,8 @@ struct edit {
 
 static int refuse_own_edits(const json_t *daemon)
 {
-    char digest[DIGEST_SIZE];
-    const char *main = json_text(daemon, "path");
-    if (find_digest(main, digest))
-        FOR_EACH_JSON (policy, json_object_get(daemon, "history"))
-            if (digest_matches(digest, json_text(policy, "digest")))
-                return CTL_OK;
+    if (has_recent_policy(daemon))
+        return CTL_OK;
     out_error("the files here contain none of the recent policies, and may have edits: see "
               "'ephorctl config diff', then keep them with 'ephorctl config apply' or drop them "
               "with 'ephorctl config pull'");

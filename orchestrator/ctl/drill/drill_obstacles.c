@@ -64,7 +64,7 @@ static void look_at_node(struct obstacles *o, const char *name)
     if (frozen[0] != '\0')
         add(o, "%s is frozen by a file 'freeze' there (%s); remove it first", name, frozen);
     if (json_flag(node, "maintenance"))
-        add(o, "%s is in maintenance; 'ephorctl maintenance %s --off' ends that", name, name);
+        add(o, "%s is in maintenance; 'ephorctl drain %s --off' ends that", name, name);
     if (json_is_false(json_object_get(node, "reachable")))
         add(o, "%s is unreachable over SSH: %s; see 'ephorctl why %s'", name,
             json_text(node, "channel"), name);

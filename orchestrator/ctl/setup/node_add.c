@@ -275,7 +275,8 @@ static int add_nodes(const struct ctl *ctl, struct addition *add, const json_t *
 {
     if (!ctl->is_dry_run && add->is_daemons && is_outdated(ctl, add, daemon)) {
         out_error("%s is outdated or lacks parts of the active policy, so applying it would undo "
-                  "changes: see 'ephorctl config diff', and update or apply it first. If the file "
+                  "changes: see 'ephorctl config diff', then keep its edits with 'ephorctl config "
+                  "apply' or drop them with 'ephorctl config pull'. If the file "
                   "needs a node's host_key for that, --dry-run prints it",
                   add->config);
         return CTL_REFUSED;
@@ -327,6 +328,8 @@ int run_node(const struct ctl *ctl)
     const char *daemons = json_text(daemon, "path");
     add.config = ctl->config != NULL ? ctl->config : daemons[0] == '/' ? daemons : CONFIG_PATH;
     add.is_daemons = strcmp(add.config, daemons) == 0;
+    if (add.is_daemons && !inspects && !ctl->is_dry_run)
+        pull_config_if_unedited(ctl);
     add.conf = load(ctl, add.config);
     int code = add.conf == NULL ? CTL_FAILED
                : inspects       ? inspect(ctl, &add)

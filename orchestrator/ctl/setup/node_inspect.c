@@ -1,21 +1,19 @@
-/* The question goes to the program for checks, so that a gate can allow it. */
 #include "orchestrator/ctl/setup/node_inspect.h"
 
-#include "actions/channel.h"
 #include "checks/kinds.h"
 #include "checks/params.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/builder/build.h"
 #include "orchestrator/ctl/setup/listener.h"
+#include "orchestrator/ctl/setup/node_question.h"
 #include "orchestrator/machine/policy/policy_message.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    ANSWER_MS = 30000,
-    ANSWER_MAX = 60 << 10, /* check.sh drops what exceeds 64 KiB. */
+    ANSWER_MS = 20000,
     PORTS_MAX = 1000,
     EPHEMERAL_PORT = 32768, /* From here on, a port mostly changes with each start. */
     SETTINGS_SIZE = 256,
@@ -31,67 +29,24 @@ struct port {
 struct inspection {
     const struct conf *conf;
     const struct login *login;
-    struct loop *loop;
-    struct channel *channel;
-    struct buf answer, proposals;
-    char error[ERR_TEXT_SIZE];
-    bool has_succeeded;
+    struct node_answer answer;
+    struct buf proposals;
     size_t count;
     struct port ports[PORTS_MAX];
 };
 
 /* ---------------------------------------------------------------- the node */
 
-static void on_line(void *data, const char *line)
+static bool ask_node(struct inspection *in)
 {
-    struct inspection *in = data;
-    if (strcmp(line, "ready") == 0)
-        channel_send(in->channel, "1 20 1\nlisteners");
-    else if (text_starts_with(line, "1|"))
-        buf_text(&in->answer, line + 2);
-    else if (text_starts_with(line, "1="))
-        in->has_succeeded = strcmp(line, "1=0") == 0;
-    else if (text_starts_with(line, "1?") || text_starts_with(line, "1!"))
-        text_copy(in->error, sizeof(in->error), channel_explain_refusal(line + 2));
-    else if (line[0] != '1')
-        text_copy(in->error, sizeof(in->error), line);
-    if (strcmp(line, "1.") == 0 || text_starts_with(line, "1?"))
-        loop_stop(in->loop);
-}
-
-static void on_deadline(void *data)
-{
-    struct inspection *in = data;
-    loop_stop(in->loop);
-}
-
-static void on_end(void *data, const char *text)
-{
-    struct inspection *in = data;
-    in->channel = NULL;
-    if (in->error[0] == '\0')
-        text_copy(in->error, sizeof(in->error), text);
-    loop_stop(in->loop);
-}
-
-static bool ask_node(const struct login_session *session, void *data)
-{
-    static const struct channel_ops ops = {on_line, on_end};
-    struct inspection *in = data;
-    struct timer *deadline = timer_new(session->loop, on_deadline, in);
-    PRE(deadline != NULL);
-    in->loop = session->loop;
-    in->channel =
-        channel_open(in->loop, session->ssh, CHANNEL_CHECK, channel_check_program, &ops, in);
-    timer_start(deadline, ANSWER_MS, 0);
-    if (in->channel != NULL)
-        loop_run(in->loop);
-    channel_close(in->channel);
-    timer_free(deadline);
-    if (!in->has_succeeded)
-        out_error("%s: cannot list its ports with ss or netstat: %s", session->node,
-                  in->error[0] == '\0' ? "the node does not answer" : in->error);
-    return in->has_succeeded;
+    static const char *const words[] = {"listeners"};
+    if (!node_ask(in->login, &(struct node_question){words, 1, ANSWER_MS}, &in->answer))
+        return false;
+    if (in->answer.has_ended && in->answer.status == 0)
+        return true;
+    out_error("%s: cannot list its ports with ss or netstat: %s", in->login->node,
+              in->answer.error);
+    return false;
 }
 
 /* Of several addresses with one port, a check uses the one with the highest rank. */
@@ -110,7 +65,7 @@ static int compare_ports(const void *a, const void *b)
 static bool read_ports(struct inspection *in)
 {
     struct listener l;
-    for (char *rest = in->answer.data, *line; (line = strsep(&rest, "\036")), rest != NULL;) {
+    for (char *rest = in->answer.out.data, *line; (line = strsep(&rest, "\n")), rest != NULL;) {
         if (!listener_parse(line, &l) || (l.is_udp && l.port >= EPHEMERAL_PORT))
             continue;
         if (strcmp(l.address, in->login->host) == 0) {
@@ -127,7 +82,7 @@ static bool read_ports(struct inspection *in)
         in->count += i == in->count;
     }
     qsort(in->ports, in->count, sizeof(in->ports[0]), compare_ports);
-    return !in->answer.failed;
+    return !in->answer.out.failed;
 }
 
 /* ---------------------------------------------------------------- existing checks */
@@ -198,7 +153,7 @@ static void propose(struct inspection *in, struct port *port, const char *settin
     buf_format(
         &in->proposals,
         "  %s : { %s\n"
-        "    scope = \"node\"; nodes = [ \"%s\" ]; failover = false; interval = \"15s\"; };\n",
+        "    scope = \"node\"; apply = [ \"%s\" ]; failover = false; interval = \"15s\"; };\n",
         port->check, settings, in->login->node);
 }
 
@@ -286,7 +241,7 @@ static int print_findings(struct inspection *in)
     if (!is_whole)
         out_error("%s: the list is incomplete, because it exceeds %d ports or %d KiB; see 'ss "
                   "-lntup' there",
-                  in->login->node, PORTS_MAX, ANSWER_MAX >> 10);
+                  in->login->node, PORTS_MAX, NODE_ANSWER_MAX >> 10);
     return is_whole ? CTL_OK : CTL_FAILED;
 }
 
@@ -296,10 +251,9 @@ int node_inspect(const struct conf *conf, const struct login *login)
     PRE(in != NULL);
     in->conf = conf;
     in->login = login;
-    buf_init(&in->answer, ANSWER_MAX);
     buf_init(&in->proposals, CONFIG_MAX);
-    int code = login_visit(login, ask_node, in) ? print_findings(in) : CTL_FAILED;
-    buf_close(&in->answer);
+    int code = ask_node(in) ? print_findings(in) : CTL_FAILED;
+    buf_close(&in->answer.out);
     buf_close(&in->proposals);
     free(in);
     return code;

@@ -191,6 +191,9 @@ static bool is_all_ok(const json_t *status)
 static bool is_serving(const json_t *status)
 {
     FOR_EACH_JSON (service, json_object_get(status, "services")) {
+        const char *state = json_text(service, "state");
+        if (strcmp(state, "ok") != 0 && strcmp(state, "warning") != 0)
+            return false;
         FOR_EACH_JSON (vip, json_object_get(service, "vips")) {
             if (strcmp(json_text(service, "mode"), "observe") != 0 &&
                 strcmp(json_text(vip, "phase"), "held") != 0 &&
@@ -198,7 +201,9 @@ static bool is_serving(const json_t *status)
                 return false;
         }
     }
-    return is_all_ok(status) || strcmp(json_text(status, "state"), "warning") == 0;
+    /* A controller that joins has no services until it has the policy. */
+    return json_array_size(json_object_get(status, "services")) > 0 || is_all_ok(status) ||
+           strcmp(json_text(status, "state"), "warning") == 0;
 }
 
 static bool only_monitors(const json_t *status)
@@ -209,7 +214,11 @@ static bool only_monitors(const json_t *status)
 
 static bool has_results(const json_t *status)
 {
-    return json_find(json_object_get(status, "checks"), "state", "unknown") == NULL;
+    FOR_EACH_JSON (check, json_object_get(status, "checks"))
+        if (strcmp(json_text(check, "state"), "unknown") == 0 &&
+            json_text(check, "output")[0] == '\0')
+            return false;
+    return true;
 }
 
 int start_await_services(const struct ctl *ctl)

@@ -124,7 +124,7 @@ const char *takeover_find_obstacle(const struct quorum *q)
                "restore the connection between the two, or switch that machine off";
     if (has_leader(q, &status))
         return "the cluster has a leader, so there is nothing to take over; to move a service, "
-               "use 'ephorctl failover'";
+               "use 'ephorctl switchover'";
     if (status.lost_index == 0 && (status.external != NULL || !is_one_of_two(q)))
         return "only a controller of a pair can take over; if a majority is lost for good, see "
                "'ephorctl cluster recover'";

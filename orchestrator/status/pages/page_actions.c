@@ -21,7 +21,7 @@ static const struct {
     {"/actions/stop", "stop", "stop", N_("Stop service")},
     {"/actions/start", "start", "start", N_("Start service")},
     {"/actions/drain", "maintenance", "drain", N_("Drain")},
-    {"/actions/undrain", "maintenance", "maintenance --off", N_("End maintenance")},
+    {"/actions/undrain", "maintenance", "drain --off", N_("End maintenance")},
     {"/actions/pause", "pause", "pause", N_("Pause automatic actions")},
     {"/actions/resume", "resume", "resume", N_("Resume automatic actions")},
 };

@@ -197,7 +197,7 @@ static bool advise_release(const struct core *core, int32_t service, struct diag
         text_format_words(end, room, _("; or let Ephor act, by deleting /run/ephor/freeze on %s"),
                           core_node_of(core, s->active)->name);
     else if (drained != NULL)
-        text_format_words(end, room, _("; or let %s move, with 'ephorctl maintenance %s --off'"),
+        text_format_words(end, room, _("; or let %s move, with 'ephorctl drain %s --off'"),
                           service_name(s), drained->name);
     return *end != '\0';
 }
