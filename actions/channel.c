@@ -2,6 +2,7 @@
 #include "actions/channel.h"
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/process/exec.h"
 
@@ -9,18 +10,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define BEGIN_MARK "ephor-begins" /* A gate of an earlier version does not print it. */
+
 enum {
-    OTHER_SHELL = 99,
-    QUOTED_MAX = 32000, /* bytes of a program in a command; an SSH packet has at most 35,000 */
+    COMMAND_MAX = 32000, /* bytes of a program in a command; an SSH packet has at most 35,000 */
+    WORD_MAX = 1000,     /* csh limits the size of a word. */
+    WORDS_SIZE = 100,    /* of one line that explains a refusal */
 };
 
 struct channel {
     const struct channel_ops *ops;
     void *data;
-    struct ssh *session;
-    const char *name, *program; /* SSH */
-    struct buf sent;            /* SSH: before the first answer, for a second try */
-    bool has_answered, is_short;
+    bool has_begun;
+    char last_words[2][WORDS_SIZE]; /* the two lines that came last before the program began */
     size_t line_max;
     struct ssh_channel *ssh; /* one of the two */
     struct exec *exec;
@@ -41,14 +43,29 @@ static void channel_free(struct channel *channel)
     }
     buf_close(&channel->lines[0].text);
     buf_close(&channel->lines[1].text);
-    buf_close(&channel->sent);
     free(channel);
+}
+
+/* Returns true for the line of the mark, which may begin with the end of what a profile has
+ * printed. The lines before it say why a program does not start. */
+static bool read_prelude(struct channel *channel, const struct buf *line)
+{
+    const char *text = buf_string(line);
+    size_t mark_size = strlen(BEGIN_MARK);
+    channel->has_begun =
+        line->size >= mark_size && strcmp(text + line->size - mark_size, BEGIN_MARK) == 0;
+    if (!channel->has_begun && text[strspn(text, " \t\r")] != '\0') {
+        memcpy(channel->last_words[0], channel->last_words[1], WORDS_SIZE);
+        mask_sanitize(channel->last_words[1], WORDS_SIZE, text, strcspn(text, "\r"));
+    }
+    return channel->has_begun;
 }
 
 static void give_line(struct channel *channel, struct line *line)
 {
     const char *text = buf_string(&line->text);
-    if (!channel->is_closed)
+    bool is_mark = !channel->has_begun && read_prelude(channel, &line->text);
+    if (!channel->is_closed && !is_mark)
         channel->ops->on_line(channel->data, text);
     buf_clear(&line->text);
     line->is_skipping = false;
@@ -87,29 +104,19 @@ static void ended(struct channel *channel, const char *text)
         ops->on_end(data, copy);
 }
 
-static bool open_ssh(struct channel *channel);
-
-static void on_ssh_output(void *data, bool is_error, const char *bytes, size_t size)
-{
-    struct channel *channel = data;
-    if (channel->is_short && !channel->has_answered)
-        ssh_set_short_commands(channel->session);
-    channel->has_answered = true;
-    buf_close(&channel->sent);
-    on_output(data, is_error, bytes, size);
-}
-
 static void on_ssh_end(void *data, int status, const char *text)
 {
-    struct channel *channel = data;
-    char words[64];
-    if (status == OTHER_SHELL && !channel->has_answered && !channel->is_short) {
-        channel->is_short = true;
-        if (open_ssh(channel))
-            return;
-    }
-    text_format(words, sizeof(words), "the program on the node ended with status %d", status);
-    ended(channel, text[0] == '\0' ? words : text);
+    const struct channel *channel = data;
+    const char *first = channel->last_words[0], *last = channel->last_words[1];
+    char words[ERR_TEXT_SIZE];
+    if (status <= 0 || channel->has_begun || last[0] == '\0')
+        text_format(words, sizeof(words), "the program on the node ended with status %d", status);
+    else if (channel_is_from_sudo(last))
+        text_format(words, sizeof(words), "%.80s%s", last, channel_sudo_advice(last));
+    else
+        text_format(words, sizeof(words), "%s%s%s (status %d)", first, first[0] == '\0' ? "" : " ",
+                    last, status);
+    ended(data, text[0] == '\0' ? words : text);
 }
 
 static void on_exec_done(void *data, const struct exec_result *result)
@@ -143,83 +150,88 @@ static bool open_local(struct channel *channel, struct loop *loop, const char *n
     return exec_start(&channel->exec, loop, &params, NULL, NULL) == ERR_OK;
 }
 
-/* Appends the text as one word of a shell, with `newline` in place of its line breaks. Stops when
- * the buffer has `size_max` bytes, and returns the rest of the text. */
-static const char *append_quoted(struct buf *buf, const char *text, const char *newline,
-                                 size_t size_max)
+/* Appends the text for "printf %b" until the buffer has `size_max` bytes, and returns the rest. No
+ * character remains that any shell treats specially between single quotes: csh would stumble over
+ * line breaks and '!', and fish over two backslashes. */
+static const char *append_escaped(struct buf *buf, const char *text, size_t size_max)
 {
-    buf_text(buf, "'");
     for (size_t size; *text != '\0' && buf->size < size_max; text += size) {
-        size = *text == '\'' || *text == '\n' ? 1 : strcspn(text, "'\n");
+        size = strcspn(text, "'\\!\n");
         size = size < size_max - buf->size ? size : size_max - buf->size;
-        if (*text == '\'')
-            buf_text(buf, "'\\''");
-        else if (*text == '\n')
-            buf_text(buf, newline);
-        else
+        if (size > 0)
             buf_append(buf, text, size);
+        else if (*text == '\n')
+            buf_text(buf, "\\n");
+        else
+            buf_format(buf, "\\0%03o", (unsigned)*text);
+        size += size == 0;
     }
-    buf_text(buf, "'");
     return text;
 }
 
-/* exec /bin/sh -c 'PROGRAM' NAME: constant text, quoted for the login shell of the node. That of
- * csh would run lines of the program as its own; it alone always has a variable "shell".
+static const char *append_words(struct buf *words, const char *program, size_t room)
+{
+    while (*program != '\0' && words->size < room) {
+        buf_text(words, " '");
+        program = append_escaped(words, program, words->size + WORD_MAX);
+        buf_text(words, "'");
+    }
+    return program;
+}
+
+bool channel_fits_command(const char *program)
+{
+    struct buf words;
+    buf_init(&words, 2 * (size_t)COMMAND_MAX);
+    bool fits = *append_words(&words, program, COMMAND_MAX) == '\0';
+    buf_close(&words);
+    return fits;
+}
+
+/* A command that all login shells read alike: /bin/sh prints the mark, and joins the program from
+ * its arguments. What does not fit into `room` bytes becomes the first `input`: one line, and then
+ * a full stop. A program that has arrived only in part is not run.
  *
- * What does not fit into the command becomes its first `input`: one line, and then a full stop. A
- * gate skips that input when it sees 'eval "$p"'. The gates of the first release take it for two
- * unknown lines, which is harmless in the lease protocol, and only its program is so long. */
-static char *make_command(const char *name, const char *program, struct buf *input)
+ * A gate skips that input when it sees 'eval "$p"'. The gates of the first release take it for two
+ * unknown lines, which is harmless only in the lease protocol; the other programs have to fit. */
+static void make_command(const char *name, const char *program, size_t room, struct buf *command,
+                         struct buf *input)
 {
-    static const char join[] = "n=\"\n\"; read -r p && read -r _ || exit; eval \"p=\\$1$p\"; "
-                               "set --; eval \"$p\"";
-    struct buf command, front;
-    buf_init(&command, 64 << 10);
-    buf_init(&front, 64 << 10);
-    const char *rest = append_quoted(&front, program, "\n", QUOTED_MAX);
-    buf_format(&command, "test -n \"$shell\" && exec /bin/sh -c \"exit %d\"\nexec /bin/sh -c ",
-               OTHER_SHELL);
-    if (*rest != '\0') {
-        buf_format(&command, "'%s' %s ", join, name);
-        append_quoted(input, rest, "'$n'", SIZE_MAX);
-        buf_text(input, "\n.\n");
-    }
-    buf_format(&command, "%s %s", buf_string(&front), name);
-    if (command.failed || front.failed || input->failed)
-        buf_close(&command);
-    buf_close(&front);
-    return command.data; /* plain malloc memory, or NULL */
+    struct buf words;
+    buf_init(&words, command->size_max);
+    program = append_words(&words, program, room);
+    buf_format(command,
+               "/bin/sh -c 'unset TMOUT; echo " BEGIN_MARK "; p=$(printf %%b \"$@\"); set --; %s' "
+               "%.*s%s %s",
+               *program == '\0' ? "eval \"${p%\"$0\"}\""
+                                : "IFS= read -r r && read -r _ || exit; "
+                                  "p=${p%\"$0\"}$(printf %b \"$r\"); r=; eval \"$p\"",
+               (int)strcspn(name, " "), name, buf_string(&words), name);
+    command->failed |= words.failed;
+    buf_close(&words);
+    if (*program == '\0')
+        return;
+    append_escaped(input, program, SIZE_MAX);
+    buf_text(input, "\n.\n");
 }
 
-/* A command that all shells read alike. The program follows on standard input, up to a line with a
- * full stop; the shell reads that byte by byte, and leaves the rest to the program. */
-static char *make_short_command(const char *name, const char *program, bool uses_sudo,
-                                struct buf *input)
+/* sudo logs each command, so it gets none of the program. */
+static bool open_ssh(struct channel *channel, struct ssh *ssh, const char *name,
+                     const char *program)
 {
-    struct buf command;
-    buf_init(&command, 1024);
-    buf_text(&command, uses_sudo ? "exec sudo -n " : "exec ");
-    buf_text(&command, "/bin/sh -c 'n=$(printf \"\\n.\"); n=${n%.}; p=; while IFS= read -r l; do "
-                       "case $l in .) break;; esac; p=$p$l$n; done; eval \"$p\"' ");
-    buf_text(&command, name);
-    buf_format(input, "%s.\n", program);
-    return command.data;
-}
-
-static bool open_ssh(struct channel *channel)
-{
-    static const struct ssh_channel_ops ops = {on_ssh_output, on_ssh_end};
-    struct buf input;
+    static const struct ssh_channel_ops ops = {on_output, on_ssh_end};
+    struct buf command, input;
+    buf_init(&command, 2 * (size_t)COMMAND_MAX);
     buf_init(&input, SSH_INPUT_MAX);
-    char *command = channel->is_short ? make_short_command(channel->name, channel->program,
-                                                           ssh_uses_sudo(channel->session), &input)
-                                      : make_command(channel->name, channel->program, &input);
-    channel->ssh = command == NULL ? NULL : ssh_exec(channel->session, command, &ops, channel);
-    if (channel->ssh != NULL) {
+    buf_text(&command, ssh_uses_sudo(ssh) ? "exec sudo -n " : "exec ");
+    make_command(name, program,
+                 ssh_uses_sudo(ssh) || ssh_takes_short_commands(ssh) ? 0 : COMMAND_MAX, &command,
+                 &input);
+    if (!command.failed && !input.failed)
+        channel->ssh = ssh_exec(ssh, command.data, &ops, channel);
+    if (channel->ssh != NULL)
         ssh_write(channel->ssh, buf_string(&input), input.size);
-        ssh_write(channel->ssh, buf_string(&channel->sent), channel->sent.size);
-    }
-    free(command);
+    buf_close(&command);
     buf_close(&input);
     return channel->ssh != NULL;
 }
@@ -236,13 +248,8 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
         strstr(name, CHANNEL_LEASE) != NULL ? CHANNEL_LEASE_LINE_MAX : CHANNEL_LINE_MAX;
     buf_init(&channel->lines[0].text, channel->line_max);
     buf_init(&channel->lines[1].text, CHANNEL_LINE_MAX);
-    buf_init(&channel->sent, SSH_INPUT_MAX);
-    channel->session = ssh;
-    channel->name = name;
-    channel->program = program;
-    /* sudo logs each command, so it gets the short one. */
-    channel->is_short = ssh != NULL && (ssh_takes_short_commands(ssh) || ssh_uses_sudo(ssh));
-    bool is_open = ssh == NULL ? open_local(channel, loop, name, program) : open_ssh(channel);
+    bool is_open = ssh == NULL ? open_local(channel, loop, name, program)
+                               : open_ssh(channel, ssh, name, program);
     if (!is_open) {
         channel_free(channel);
         return NULL;
@@ -260,8 +267,6 @@ bool channel_send(struct channel *channel, const char *line)
     struct buf text;
     buf_init(&text, channel->line_max - 1);
     bool is_sent = buf_format(&text, "%s\n", line) == ERR_OK;
-    if (is_sent && channel->ssh != NULL && !channel->has_answered && !channel->is_short)
-        buf_text(&channel->sent, text.data);
     is_sent = is_sent &&
               (channel->ssh != NULL ? ssh_write(channel->ssh, text.data, text.size)
                                     : exec_write(channel->exec, text.data, text.size) == ERR_OK);

@@ -21,7 +21,8 @@ struct channel_ops {
     /* A whole line of its output or, over SSH, of its standard error; without its \n, cut when it
      * is longer. */
     void (*on_line)(void *data, const char *line);
-    /* The program ended, or the way to it was lost. Runs once; the channel is gone afterwards. */
+    /* The program ended, or the way to it was lost. If it never began, the text has the last words
+     * of the server, of the login shell or of sudo. Runs once; the channel is gone afterwards. */
     void (*on_end)(void *data, const char *text);
 };
 
@@ -41,11 +42,15 @@ struct channel_ops {
 struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *name,
                              const char *program, const struct channel_ops *ops, void *data);
 
+/* Does the program need no standard input on its way to an OpenSSH server? */
+bool channel_fits_command(const char *program);
+
 /* Is this line a complaint of sudo, or of a shell that does not find it? sudo also warns about
  * harmless things, so the line only explains a program that ends without an answer. */
 static inline bool channel_is_from_sudo(const char *line)
 {
-    return strstr(line, "sudo: ") != NULL || strstr(line, "sudoers") != NULL;
+    return strstr(line, "sudo: ") != NULL || strstr(line, "sudo-rs: ") != NULL ||
+           strstr(line, "sudoers") != NULL;
 }
 
 /* Is it about "requiretty"? Older versions also mention the tty when they lack a password. */

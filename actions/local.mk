@@ -14,7 +14,7 @@ EXTRA_DIST += $(SHELL_PARTS) actions/scripts/gate.sh
 # Lines of text as those of a C string; "?" because of trigraphs.
 C_LINES = -e 's/[\\"?]/\\&/g' -e 's/^/    "/' -e 's/$$/\\n"/'
 
-# The shell programs as C strings, without their comment lines: the name of each, then its files.
+# The shell programs as C strings, without comment lines and indentation: the name of each, then its files.
 actions/programs.c: $(SHELL_PARTS)
 	$(AM_V_GEN)$(MKDIR_P) actions && { \
 	  echo '#include "actions/channel.h"'; \
@@ -24,7 +24,7 @@ actions/programs.c: $(SHELL_PARTS)
 	    "check memory limit agent host_figures host check" "start start" "watch memory watch"; do \
 	    set -- $$p; echo "const char channel_$${1}_program[] ="; shift; \
 	    for file; do \
-	      sed -e '/^ *#/d' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \
+	      sed -e '/^ *#/d' -e 's/^\(    \)*//' $(C_LINES) $(top_srcdir)/actions/scripts/$$file.sh; \
 	    done; \
 	    echo ';'; \
 	  done; } > $@.tmp && mv $@.tmp $@

@@ -115,6 +115,25 @@ static const char *describe_expiry(char *text, size_t size, int64_t left_ms)
     return text;
 }
 
+static double in_days(int64_t ms)
+{
+    return (double)ms / DAY_MS;
+}
+
+void failure_measure_certificate(struct check_run *run,
+                                 const struct server_certificate *certificate, int64_t warning_days,
+                                 int64_t critical_days)
+{
+    char *perfdata = run->observation.perfdata;
+    size_t used = strlen(perfdata);
+    struct certificate_limits limits =
+        server_certificate_limits(certificate, warning_days, critical_days);
+    if (certificate->end_ms != 0)
+        text_format(perfdata + used, RESULTS_PERFDATA_SIZE - used,
+                    " certificate=%.2fd;%.4g:;%.4g:", in_days(certificate->end_ms - now_wall_ms()),
+                    in_days(limits.warning_ms), in_days(limits.critical_ms));
+}
+
 /* Problems show only the first line; the second one is the server's answer. The end, to the second,
  * identifies the certificate among the items of several checks. */
 void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
@@ -123,15 +142,18 @@ void failure_judge_certificate(struct check_run *run, const struct server_certif
     struct observation *o = &run->observation;
     int64_t left_ms = certificate->end_ms - now_wall_ms();
     Ephor__State state = EPHOR__STATE__STATE_WARNING;
-    if (left_ms < critical_days * DAY_MS || left_ms <= 0)
+    struct certificate_limits limits =
+        server_certificate_limits(certificate, warning_days, critical_days);
+    if (left_ms < limits.critical_ms || left_ms <= 0)
         state = EPHOR__STATE__STATE_CRITICAL;
-    else if (left_ms >= warning_days * DAY_MS)
+    else if (left_ms >= limits.warning_ms)
         return;
     bool is_worse = o->state == EPHOR__STATE__STATE_OK ||
                     (o->state == EPHOR__STATE__STATE_WARNING && state != o->state) ||
                     (o->serves && left_ms <= 0);
     bool is_cause = left_ms <= 0 && strcmp(o->reason, "certificate") == 0;
-    if (certificate->end_ms == 0 || (!is_worse && !is_cause))
+    bool is_watched = warning_days > 0 || critical_days > 0;
+    if (certificate->end_ms == 0 || !((is_worse && is_watched) || is_cause))
         return;
     const char *of = certificate->is_ca ? " " : " of ";
     char answer[RESULTS_OUTPUT_SIZE], expiry[48], end[40], item[OBSERVATION_ITEM_SIZE];
@@ -139,11 +161,11 @@ void failure_judge_certificate(struct check_run *run, const struct server_certif
     answer[strcspn(answer, "\n")] = '\0';
     check_set_result(
         run, state, "certificate",
-        "the %scertificate%s%s %s, on %.19sZ\n%s\nwarning below %lld days, critical below %lld",
+        "the %scertificate%s%s %s, on %.19sZ\n%s\nwarning below %.4g days, critical below %.4g",
         certificate->is_ca ? "CA " : "", certificate->subject[0] == '\0' ? "" : of,
         certificate->subject, describe_expiry(expiry, sizeof(expiry), left_ms),
-        text_from_wall(end, sizeof(end), certificate->end_ms), answer, (long long)warning_days,
-        (long long)critical_days);
+        text_from_wall(end, sizeof(end), certificate->end_ms), answer, in_days(limits.warning_ms),
+        in_days(limits.critical_ms));
     o->serves = state == EPHOR__STATE__STATE_CRITICAL && left_ms > 0;
     text_format(item, sizeof(item), "certificate until %.19sZ", end);
     observation_add_item(o, item, state);

@@ -18,9 +18,15 @@ const char *failure_of_http(char *text, size_t size, const struct http_answer *a
  * something else than that is not hung. */
 void failure_add_said(struct check_run *run, const char *bytes, size_t size, const char *expect);
 
+/* Appends the days that are left to the performance data, if there is a certificate. */
+void failure_measure_certificate(struct check_run *run,
+                                 const struct server_certificate *certificate, int64_t warning_days,
+                                 int64_t critical_days);
+
 /* Turns a better result into WARNING or CRITICAL if the certificate expires in fewer days than the
- * threshold. A threshold of 0 is not used. If the handshake has failed because the certificate has
- * expired, the result names it. The server serves until the certificate has expired. */
+ * threshold (see server_certificate_limits). With both at 0, even an expired one is accepted. If
+ * the handshake has failed because the certificate has expired, the result names it. The server
+ * serves until the certificate has expired. */
 void failure_judge_certificate(struct check_run *run, const struct server_certificate *certificate,
                                int64_t warning_days, int64_t critical_days);
 

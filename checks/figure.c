@@ -3,6 +3,7 @@
 #include "checks/figure.h"
 
 #include "checks/host.h"
+#include "checks/match.h"
 #include "checks/plugin_output.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
@@ -122,6 +123,42 @@ static bool judge_processes(struct figures *f)
     return true;
 }
 
+/* After the line "arguments", each line has a count and the arguments of so many processes. These
+ * may hold passwords, so no result shows them. */
+static bool judge_arguments(struct figures *f, bool is_cut)
+{
+    struct match match = {.wanted = param_of(f, "", "arguments"), .compare = match_contains};
+    struct match_term failed;
+    char shown[MATCH_SHOWN_SIZE];
+    double count = 0, equal;
+    bool is_known = figure_take_text(f, "arguments\n");
+    while (is_known && !is_cut && figure_take_numbers(f, &equal, 1)) {
+        const char *line = f->rest + strspn(f->rest, " ");
+        size_t size = strcspn(line, "\n");
+        f->rest = line + size + (line[size] == '\n');
+        while (size > 0 && line[size - 1] == ' ')
+            size--;
+        match.found = 0;
+        match_see(&match, line, size);
+        count += match_has_all(&match, &failed) ? equal : 0;
+    }
+    if (!is_known || is_cut || match.has_given_up || *f->rest != '\0') {
+        figure_worsen(f, EPHOR__STATE__STATE_UNKNOWN);
+        figure_add_text(f, "%s",
+                        !is_known ? "the node does not list arguments; if it has a gate, renew "
+                                    "that, see 'ephorctl config gate --program'"
+                        : match.has_given_up ? MATCH_GAVE_UP
+                                             : "the arguments of these processes exceed 64 KiB");
+        return true;
+    }
+    figure_add_text(f,
+                    count == 1 ? "%.0f process is called %s and has %s"
+                               : "%.0f processes are called %s and have %s",
+                    count, f->check->argv[1], match_describe(match.wanted, "and", shown));
+    measure(f, "processes", count, "", "");
+    return true;
+}
+
 static Ephor__State state_of(const char *word)
 {
     return strcmp(word, "ok") == 0        ? EPHOR__STATE__STATE_OK
@@ -165,6 +202,8 @@ static bool judge(struct figures *f, const struct exec_result *result)
         return judge_load(f);
     if (strcmp(what, "memory") == 0)
         return judge_memory(f);
+    if (strcmp(what, "process") == 0 && check->n_argv == 3)
+        return judge_arguments(f, result->is_out_truncated);
     if (check->n_argv != 2)
         return false;
     return strcmp(what, "process") == 0 ? judge_processes(f)

@@ -8,11 +8,12 @@
 #include "checks/check_ops.h"
 #include "checks/client_cert.h"
 #include "checks/failure.h"
+#include "checks/http_ask.h"
 #include "checks/http_judge.h"
 #include "checks/http_session.h"
+#include "checks/match.h"
 #include "checks/params.h"
 
-#include "orchestrator/base/dns_name.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/proto/message_copy.h"
@@ -28,12 +29,10 @@ enum {
     JSON_BODY_MAX = 1 << 20,
     DRAIN_MAX = 1 << 20, /* Beyond that, a new connection is cheaper. */
     URL_SIZE = 2048,
-    VHOST_SIZE = DNS_NAME_SIZE + 6, /* with a port */
-    LOGOUT_MIN_MS = 1000,           /* A logout after a timeout delays the result by so much. */
+    LOGOUT_MIN_MS = 1000, /* A logout after a timeout delays the result by so much. */
     NOT_FOUND = 404,
     SERVER_ERROR = 500,
 };
-static const int64_t DAY_MS = 86400000;
 
 struct http_run {
     struct check_run *run;
@@ -45,10 +44,10 @@ struct http_run {
     int64_t warning_days, critical_days; /* 0 = do not look */
     struct http_wish wish;
     const char *password;
-    struct http_answer sum;        /* the times and the certificate of all requests so far */
-    struct http_session *session;  /* NULL: the check has no steps */
-    Ephor__Check *check;           /* a copy, if it has steps, keepalive or a proxy */
-    bool is_forwarded;             /* The proxy has denied a tunnel, as most do for port 80. */
+    struct http_answer sum;       /* the times and the certificate of all requests so far */
+    struct http_session *session; /* NULL: the check has no steps */
+    Ephor__Check *check;          /* a copy, if it may need more than one request */
+    struct http_ways ways;
     char figure[HTTP_FIGURE_SIZE]; /* the JSON value, for the performance data */
     char texts[];                  /* of the wish: the policy may be replaced during the run */
 };
@@ -78,13 +77,10 @@ static void add_figures(struct http_run *http, const struct http_answer *answer)
 {
     http_report_size(http->run, answer);
     char *out = http->run->observation.perfdata;
-    size_t used = strlen(out), size = RESULTS_PERFDATA_SIZE;
-    if (http->sum.certificate.end_ms != 0)
-        text_format(out + used, size - used, " certificate=%.2fd;%lld:;%lld:",
-                    (double)(http->sum.certificate.end_ms - now_wall_ms()) / (double)DAY_MS,
-                    (long long)http->warning_days, (long long)http->critical_days);
-    used = strlen(out);
-    text_copy(out + used, size - used, http->figure);
+    failure_measure_certificate(http->run, &http->sum.certificate, http->warning_days,
+                                http->critical_days);
+    size_t used = strlen(out);
+    text_copy(out + used, RESULTS_PERFDATA_SIZE - used, http->figure);
 }
 
 static void add_to_sum(struct http_answer *sum, const struct http_answer *answer)
@@ -110,42 +106,6 @@ static size_t search_size(const struct http_run *http)
     if (is_in_step(http) || http->wish.path[0] != '\0')
         return JSON_BODY_MAX;
     return http->wish.body[0] != '\0' ? TEXT_BODY_MAX : 0;
-}
-
-/* libcurl encodes an international name in a URL, but not in a Host header. */
-static const char *encode_vhost(const char *vhost, char room[VHOST_SIZE])
-{
-    char name[VHOST_SIZE], encoded[DNS_NAME_SIZE];
-    if (dns_name_is_ascii(vhost))
-        return vhost;
-    const char *port = strchrnul(vhost, ':');
-    text_format(name, sizeof(name), "%.*s", (int)(port - vhost), vhost);
-    text_format(room, VHOST_SIZE, "%s%s", dns_name_encode(name, encoded), port);
-    return room;
-}
-
-static enum http_route route_of(const Ephor__Check *check)
-{
-    return strcmp(check_param(check, "proxy"), "1") == 0 ? HTTP_TUNNEL : HTTP_DIRECT;
-}
-
-static void add_params(const struct check_context *context, const Ephor__Check *check,
-                       struct http_request *request)
-{
-    const char *send = check_param(check, "send");
-    request->method = check_param(check, "method");
-    request->headers = check_param(check, "headers");
-    request->user = check_param(check, "user");
-    request->password = check_secret_of(context, check->secret_file);
-    request->cert = check_secret_of(context, check_param(check, "tls_cert"));
-    request->key = check_secret_of(context, check_param(check, "tls_key"));
-    request->redirects_max = (uint32_t)strtoul(check_param(check, "redirects"), NULL, 10);
-    request->route = route_of(check);
-    request->http2 = strcmp(check_param(check, "http2"), "1") == 0;
-    if (send[0] != '\0') {
-        request->body = send;
-        request->body_size = strlen(send);
-    }
 }
 
 static int prepare_step(struct http_run *http, struct http_request *request, struct errbuf *e)
@@ -180,11 +140,11 @@ static void on_logout(void *data, const struct http_answer *answer);
 static int start_call(struct http_run *http, const Ephor__Check *check, bool is_repetition,
                       struct errbuf *e)
 {
-    char vhost[VHOST_SIZE];
+    char vhost[HTTP_VHOST_SIZE];
     const struct check_context *context = http->run->context;
     struct http_request request = {
         .url = check->url,
-        .virtual_host = encode_vhost(check->http_host, vhost),
+        .virtual_host = http_ask_name(check, &http->ways, vhost),
         .ca_path = check->tls_ca,
         .tls_verify = check->tls_verify,
         .wants_certificate = check->tls_warning_days > 0 || check->tls_critical_days > 0,
@@ -195,9 +155,7 @@ static int start_call(struct http_run *http, const Ephor__Check *check, bool is_
         .step_data = context->step_data,
     };
     if (check->n_params > 0 || check->secret_file[0] != '\0')
-        add_params(context, check, &request);
-    if (http->is_forwarded)
-        request.route = HTTP_PROXY;
+        http_ask_add_params(context, check, &http->ways, &request);
     int err = http->session == NULL ? ERR_OK : prepare_step(http, &request, e);
     if (err != ERR_OK)
         return err;
@@ -266,9 +224,9 @@ static void judge_failure(struct http_run *http, const struct http_answer *answe
 static void judge_step(struct http_run *http, const struct http_content *content)
 {
     const struct http_step *step = &http->session->step;
-    struct http_wish wish = {.has_login = http->wish.has_login, .body = step->body};
+    const struct http_wish wish = {
+        .status = http_step_status(step), .has_login = http->wish.has_login, .body = step->body};
     struct errbuf e;
-    http_step_read_status(step, &wish.status_min, &wish.status_max);
     http_judge_answer(http->run, &wish, content);
     check_trace(http->run, "< %s", http->run->observation.output);
     if (http->run->observation.state != EPHOR__STATE__STATE_OK)
@@ -315,7 +273,7 @@ static bool judge_call(struct http_run *http, struct http_call *call,
     else
         judge_failure(http, answer);
     if (answer->is_proxied)
-        http_judge_proxy(run, answer, http->is_forwarded, http->check->failover);
+        http_judge_proxy(run, answer, http->ways.is_forwarded, http->check->failover);
     if (!is_step_passed(http))
         failure_judge_certificate(run, &http->sum.certificate, http->warning_days,
                                   http->critical_days);
@@ -362,15 +320,14 @@ static void on_logout(void *data, const struct http_answer *answer)
 {
     struct http_run *http = data;
     char why[ERR_TEXT_SIZE];
-    int min, max;
+    const char *wanted = http_step_status(&http->session->step);
     http->call = NULL;
     http->run->started_us += now_mono_us() - http->asked_us; /* It does not count for `slow`. */
-    http_step_read_status(&http->session->step, &min, &max);
     if (answer->err != ERR_OK)
         failure_of_http(why, sizeof(why), answer);
     else
-        http_describe_status(answer->status, min, max, why);
-    if (answer->err != ERR_OK || answer->status < min || answer->status > max)
+        http_describe_status(answer->status, wanted, why);
+    if (answer->err != ERR_OK || !match_accepts_status(wanted, answer->status))
         warn_of_logout(http, why);
     finish(http);
 }
@@ -426,12 +383,12 @@ static void on_own_server(void *data, const struct http_answer *answer)
 static bool ask_own_server(struct http_run *http)
 {
     const Ephor__Check *check = http->check;
-    char url[URL_SIZE], vhost[VHOST_SIZE];
+    char url[URL_SIZE], vhost[HTTP_VHOST_SIZE];
     struct errbuf e;
     struct http_request request = {.url = url,
                                    .method = "HEAD",
-                                   .route = route_of(check),
-                                   .virtual_host = encode_vhost(check->http_host, vhost),
+                                   .route = http_ask_route(check),
+                                   .virtual_host = http_ask_name(check, &http->ways, vhost),
                                    .ca_path = check->tls_ca,
                                    .tls_verify = check->tls_verify,
                                    .timeout_ms = check->timeout_ms,
@@ -445,9 +402,9 @@ static bool ask_own_server(struct http_run *http)
 /* Returns true if a further request has started. */
 static bool continue_session(struct http_run *http, const struct http_answer *answer)
 {
-    char vhost[VHOST_SIZE];
+    char vhost[HTTP_VHOST_SIZE];
     http_session_follow(http->session, http->check->url,
-                        encode_vhost(http->check->http_host, vhost), answer);
+                        http_ask_name(http->check, &http->ways, vhost), answer);
     if (!is_step_passed(http))
         http_session_salvage(http->session, answer);
     else if (start_request(http, http->check))
@@ -472,12 +429,10 @@ static void on_answer(void *data, const struct http_answer *answer)
     struct http_call *call = http->call;
     const struct http_answer sum = http->sum;
     http->call = NULL;
-    if (!http->is_forwarded && http_is_tunnel_denied(answer)) {
-        struct errbuf e;
-        http->is_forwarded = true;
-        if (start_call(http, http->check, false, &e) == ERR_OK)
-            return;
-    }
+    struct errbuf e;
+    if (http->check != NULL && http_ways_change(&http->ways, http->check, answer) &&
+        start_call(http, http->check, false, &e) == ERR_OK)
+        return;
     if (judge_call(http, call, answer) && repeat_call(http, call))
         http->sum = sum;
     else
@@ -498,7 +453,9 @@ static void on_repeated(void *data, const struct http_answer *answer)
 
 static struct http_run *allocate_with_texts(const Ephor__Check *check, const char *password)
 {
-    const char *const texts[] = {check->http_body,
+    char range[HTTP_RANGE_SIZE];
+    const char *const texts[] = {http_wanted_status(check, range),
+                                 check->http_body,
                                  check_param(check, "json"),
                                  check_param(check, "expect"),
                                  check_param(check, "warning"),
@@ -511,9 +468,9 @@ static struct http_run *allocate_with_texts(const Ephor__Check *check, const cha
     struct http_run *http = calloc(1, sizeof(*http) + size);
     if (http == NULL)
         return NULL;
-    const char **const copies[COUNT] = {&http->wish.body,     &http->wish.path,
-                                        &http->wish.expect,   &http->wish.warning,
-                                        &http->wish.critical, &http->password};
+    const char **const copies[COUNT] = {
+        &http->wish.status,  &http->wish.body,     &http->wish.path, &http->wish.expect,
+        &http->wish.warning, &http->wish.critical, &http->password};
     char *at = http->texts;
     for (size_t i = 0; i < COUNT; i++) {
         *copies[i] = at;
@@ -534,12 +491,10 @@ static struct http_run *http_new(struct check_run *run, const Ephor__Check *chec
     http->end_us = now_mono_us() + http->timeout_ms * 1000;
     http->warning_days = check->tls_warning_days;
     http->critical_days = check->tls_critical_days;
-    http->wish.status_min = (int)check->http_status_min;
-    http->wish.status_max = (int)check->http_status_max;
     http->wish.has_login = check->secret_file[0] != '\0' || user[0] != '\0';
     http->wish.secrets = &http->password;
     http->wish.secret_count = 1;
-    if (steps[0] == '\0' && !check->keepalive && route_of(check) == HTTP_DIRECT)
+    if (steps[0] == '\0' && !check->keepalive && !http_ways_may_change(check))
         return http;
     http->check = message_copy(check);
     if (steps[0] != '\0')

@@ -2,6 +2,8 @@
 
 #include "checks/http_page.h"
 #include "checks/json_value.h"
+#include "checks/match.h"
+#include "checks/params.h"
 #include "checks/range.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/text.h"
@@ -11,7 +13,7 @@
 #include <string.h>
 
 enum {
-    VALUE_SIZE = 512,
+    VALUE_SIZE = MATCH_TERM_SIZE,
     SECOND_US = 1000000,
     BAD_REQUEST = 400,
     UNAUTHORIZED = 401,
@@ -48,13 +50,6 @@ void http_content_close(struct http_content *content)
     buf_close(&content->decoded);
 }
 
-/* The declared character set may be wrong for a part of the page. */
-static bool has_text(const struct http_content *content, const char *text)
-{
-    return memmem(content->undecoded, content->undecoded_size, text, strlen(text)) != NULL ||
-           memmem(buf_string(&content->decoded), content->decoded.size, text, strlen(text)) != NULL;
-}
-
 /* What it wants of this client, which says nothing about how others fare; NULL: nothing. */
 static const char *refusal(const struct http_wish *wish, const struct http_answer *answer)
 {
@@ -89,13 +84,50 @@ static bool is_replica_of_patroni(const struct http_answer *answer)
             has_value(answer, "replication_state", "streaming"));
 }
 
-const char *http_describe_status(int status, int min, int max, char text[ERR_TEXT_SIZE])
+const char *http_describe_status(int status, const char *wanted, char text[ERR_TEXT_SIZE])
 {
-    if (min == max)
-        text_format(text, ERR_TEXT_SIZE, "HTTP %d, wanted %d", status, min);
-    else
-        text_format(text, ERR_TEXT_SIZE, "HTTP %d, wanted %d-%d", status, min, max);
+    char shown[MATCH_SHOWN_SIZE];
+    text_format(text, ERR_TEXT_SIZE, "HTTP %d, wanted %s", status,
+                match_describe(wanted, "or", shown));
     return text;
+}
+
+/* Returns false if the body is not as wanted, and makes that the result. */
+static bool judge_body(struct check_run *run, const struct http_wish *wish,
+                       const struct http_content *content, const char *duration)
+{
+    struct match match = {.wanted = wish->body, .compare = match_contains};
+    struct match_term failed;
+    int status = content->answer.status;
+    match_see(&match, content->undecoded, content->undecoded_size);
+    if (content->decoded.size > 0) /* The declared character set may be wrong for a part. */
+        match_see(&match, content->decoded.data, content->decoded.size);
+    if (match.has_given_up) {
+        check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported", "HTTP %d, but %s", status,
+                         MATCH_GAVE_UP);
+        return false;
+    }
+    bool has_all = match_has_all(&match, &failed);
+    bool is_unseen = content->answer.is_body_cut && match_has_negation(wish->body);
+    if (has_all && is_unseen)
+        check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported",
+                         "HTTP %d, but only the first %zu bytes are searched for what must be "
+                         "absent; request a smaller page",
+                         status, content->undecoded_size);
+    if (has_all)
+        return !is_unseen;
+    char term[MATCH_SHOWN_SIZE];
+    text_format(term, sizeof(term), "%s'%.*s'", failed.is_pattern ? "the pattern " : "",
+                failed.size < 200 ? (int)failed.size : 200, failed.text);
+    if (failed.is_negated)
+        check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body",
+                         "HTTP %d in %s, but %s is in the body", status, duration, term);
+    else
+        check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body",
+                         "HTTP %d in %s, but %s is not in the first %zu bytes of the body%s",
+                         status, duration, term, content->undecoded_size,
+                         status / 100 == 3 ? "; to follow this redirect, set redirects = 10" : "");
+    return false;
 }
 
 void http_judge_answer(struct check_run *run, const struct http_wish *wish,
@@ -104,7 +136,7 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
     const struct http_answer *answer = &content->answer;
     char duration[32];
     check_format_us(duration, sizeof(duration), answer->total_us);
-    bool is_wanted = answer->status >= wish->status_min && answer->status <= wish->status_max;
+    bool is_wanted = match_accepts_status(wish->status, answer->status);
     const char *why = is_wanted ? NULL : refusal(wish, answer);
     if (why != NULL) {
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "refusal", "HTTP %d: %s", answer->status,
@@ -118,20 +150,13 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
     }
     if (!is_wanted) {
         char text[ERR_TEXT_SIZE];
-        check_set_result(
-            run, EPHOR__STATE__STATE_CRITICAL,
-            is_replica_of_patroni(answer) ? "secondary" : "status", "%s",
-            http_describe_status(answer->status, wish->status_min, wish->status_max, text));
+        check_set_result(run, EPHOR__STATE__STATE_CRITICAL,
+                         is_replica_of_patroni(answer) ? "secondary" : "status", "%s",
+                         http_describe_status(answer->status, wish->status, text));
         return;
     }
-    if (!has_text(content, wish->body)) {
-        check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body",
-                         "HTTP %d in %s, but '%.200s' is not in the first %zu bytes of the body%s",
-                         answer->status, duration, wish->body, content->undecoded_size,
-                         answer->status / 100 == 3 ? "; to follow this redirect, set redirects = 10"
-                                                   : "");
+    if (!judge_body(run, wish, content, duration))
         return;
-    }
     check_set_result(run, EPHOR__STATE__STATE_OK, NULL, "HTTP %d in %s, %zu%s bytes",
                      answer->status, duration, content->undecoded_size,
                      answer->is_body_cut ? "+" : "");
@@ -159,9 +184,18 @@ void http_judge_json(struct check_run *run, const struct http_wish *wish,
     double number = strtod(value, &end);
     bool is_number = end != value && *end == '\0';
     bool has_ranges = wish->warning[0] != '\0' || wish->critical[0] != '\0';
-    if ((wish->expect[0] != '\0' && strcmp(value, wish->expect) != 0) || (has_ranges && !is_number))
+    struct match match = {.wanted = wish->expect, .compare = match_equals};
+    match_see(&match, value, strlen(value));
+    bool is_cut = strlen(value) + UTF8_GROWTH + 2 >= sizeof(value) && match_is_list(wish->expect);
+    if (match.has_given_up || is_cut)
+        check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported", "%s",
+                         is_cut ? "the value has more than 4 KiB; choose a part of it, or use body"
+                                : MATCH_GAVE_UP);
+    else if (!match_has_any(&match) || (has_ranges && !is_number))
         check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body", "%s is '%.200s', wanted %s",
-                         wish->path, shown, has_ranges ? "a number" : wish->expect);
+                         wish->path, shown,
+                         has_ranges && !is_number ? "a number"
+                                                  : match_describe(wish->expect, "or", text));
     else if (range_breaks(wish->critical, number))
         check_set_result(
             run, EPHOR__STATE__STATE_CRITICAL, "threshold", "%s",
@@ -187,6 +221,17 @@ static char *put_number(char *at, const char *before, uint32_t number)
         number /= 10;
     } while (number > 0);
     return stpcpy(stpcpy(at, before), first);
+}
+
+const char *http_wanted_status(const Ephor__Check *check, char room[HTTP_RANGE_SIZE])
+{
+    const char *list = check_param(check, "status");
+    if (list[0] != '\0')
+        return list;
+    char *end = put_number(room, "", check->http_status_min);
+    if (check->http_status_max != check->http_status_min)
+        put_number(end, "-", check->http_status_max);
+    return room;
 }
 
 /* The point replaces a leading 1, which keeps the zeros of the fraction. */
@@ -220,12 +265,6 @@ void http_report_size(struct check_run *run, const struct http_answer *answer)
 /* ---------------------------------------------------------------- proxies */
 
 enum { FORBIDDEN = 403, SERVER_ERROR = 500 };
-
-bool http_is_tunnel_denied(const struct http_answer *answer)
-{
-    return answer->is_proxied && answer->err == ERR_IO && answer->status == FORBIDDEN &&
-           answer->final_url[0] == '\0';
-}
 
 /* What may be a fault of the proxy must cause no failover, but may raise an alarm. */
 void http_judge_proxy(struct check_run *run, const struct http_answer *answer, bool is_forwarded,

@@ -6,12 +6,11 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/sys/http/http_client.h"
 
-enum { HTTP_FIGURE_SIZE = 200 };
+enum { HTTP_FIGURE_SIZE = 200, HTTP_RANGE_SIZE = 24 };
 
 struct http_wish { /* Texts that are not set are "". */
-    int status_min, status_max;
     bool has_login;
-    const char *body;
+    const char *status, *body;                      /* These and expect are for match.h. */
     const char *path, *expect, *warning, *critical; /* of a value in JSON */
     const char *const *secrets;                     /* are masked in that value */
     size_t secret_count;
@@ -29,8 +28,11 @@ void http_content_init(struct http_content *content, const struct http_answer *a
                        size_t size_max);
 void http_content_close(struct http_content *content);
 
+/* Returns the accepted statuses. A single range has fields of its own in the policy. */
+const char *http_wanted_status(const Ephor__Check *check, char room[HTTP_RANGE_SIZE]);
+
 /* Writes, for example, "HTTP 503, wanted 200-399". */
-const char *http_describe_status(int status, int min, int max, char text[ERR_TEXT_SIZE]);
+const char *http_describe_status(int status, const char *wanted, char text[ERR_TEXT_SIZE]);
 
 /* Sets the result of the run by the status and the text of the body. */
 void http_judge_answer(struct check_run *run, const struct http_wish *wish,
@@ -39,9 +41,6 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
 /* Replaces an OK result by that of the JSON value, and writes its performance data, if any. */
 void http_judge_json(struct check_run *run, const struct http_wish *wish,
                      const struct http_answer *answer, char figure[HTTP_FIGURE_SIZE]);
-
-/* Has the proxy denied the tunnel, so that no server has seen the request? */
-bool http_is_tunnel_denied(const struct http_answer *answer);
 
 /* Corrects the result of a request through a proxy, which `is_forwarded` if it had no tunnel. */
 void http_judge_proxy(struct check_run *run, const struct http_answer *answer, bool is_forwarded,

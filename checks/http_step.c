@@ -2,7 +2,6 @@
 
 #include "orchestrator/base/text.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static const char **find_setting(struct http_step *step, const char *line)
@@ -40,13 +39,6 @@ bool http_step_read(char **cursor, struct http_step *step)
         previous = setting;
     }
     return previous != NULL;
-}
-
-void http_step_read_status(const struct http_step *step, int *min, int *max)
-{
-    char *end;
-    *min = (int)strtol(step->status[0] == '\0' ? "200-399" : step->status, &end, 10);
-    *max = *end == '-' ? (int)strtol(end + 1, NULL, 10) : *min;
 }
 
 const char *http_source_name(enum http_source source)

@@ -15,7 +15,10 @@ struct http_step { /* Its settings; arrays are lines, and what is not set is "".
  * of the text. Returns false at the end. */
 bool http_step_read(char **cursor, struct http_step *step);
 
-void http_step_read_status(const struct http_step *step, int *min, int *max);
+static inline const char *http_step_status(const struct http_step *step)
+{
+    return step->status[0] == '\0' ? "200-399" : step->status;
+}
 
 enum http_source {
     HTTP_FROM_JSON,

@@ -77,6 +77,8 @@ static void judge(struct icmp_run *icmp)
                          answered < icmp->count ? "loss" : NULL,
                          "%u of %u pings answered, in %s on average", answered, icmp->count,
                          duration);
+    if (answered > 0) /* `slow` is about the round trip, not about the pauses between pings. */
+        icmp->run->started_us = now_mono_us() - mean_us;
     o->packets = (uint8_t)icmp->count;
     o->lost_packets = (uint8_t)(icmp->count - answered);
     char time[32] = "U"; /* unknown */

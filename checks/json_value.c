@@ -1,10 +1,8 @@
 #include "checks/json_value.h"
 
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 
-#include <errno.h>
-#include <jansson.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,6 +35,45 @@ static const json_t *find_value(const json_t *json, const char *path)
     }
 }
 
+/* Reads [2], [-1] for the last element, ["a.b"] or ['a.b'], and moves *path behind it. */
+static const json_t *find_subscript(const json_t *json, const char **path)
+{
+    const char *at = *path + 1;
+    bool is_quoted = *at == '"' || *at == '\'';
+    const char *end = strchr(at + is_quoted, is_quoted ? *at : ']');
+    if (end == NULL || end[is_quoted] != ']')
+        return NULL;
+    *path = end + is_quoted + 1;
+    if (*at != '-' || !json_is_array(json))
+        return find_child(json, at + is_quoted, (size_t)(end - at) - is_quoted);
+    char *rest;
+    unsigned long back = strtoul(at + 1, &rest, 10);
+    return rest == end && back <= json_array_size(json)
+               ? json_array_get(json, json_array_size(json) - back)
+               : NULL;
+}
+
+/* The notation of JSONPath and JavaScript. Returns a new reference, because a length is no part of
+ * the document. */
+static json_t *follow_notation(const json_t *json, const char *path)
+{
+    json_t *found = NULL;
+    path += *path == '.';
+    if (json == NULL || *path == '\0')
+        return json_incref((json_t *)(uintptr_t)json);
+    if (*path == '[') {
+        const json_t *child = find_subscript(json, &path);
+        return follow_notation(child, path);
+    }
+    for (const char *end = path; found == NULL && *end != '\0';) {
+        end += 1 + strcspn(end + 1, ".[");
+        found = follow_notation(find_child(json, path, (size_t)(end - path)), end);
+    }
+    if (found == NULL && strcmp(path, "length") == 0 && json_is_array(json))
+        found = json_integer((json_int_t)json_array_size(json));
+    return found;
+}
+
 static void write_value(const json_t *json, char *value, size_t value_size)
 {
     if (json_is_string(json)) {
@@ -48,71 +85,28 @@ static void write_value(const json_t *json, char *value, size_t value_size)
     free(text);
 }
 
-/* A number that jansson does not take, since it is beyond 64 bits or what a double can be. */
-static bool is_too_big(const char *number)
+bool json_value_is_query(const char *path)
 {
-    char *end;
-    errno = 0;
-    (void)!strtoll(number, &end, 10);
-    if (*end == '.' || *end == 'e' || *end == 'E')
-        return isinf(strtod(number, NULL));
-    return errno == ERANGE;
-}
-
-/* A copy in which such numbers are texts, so that the others can be read and they are themselves,
- * digit by digit. NULL: out of memory. */
-static char *quote_big_numbers(const char *bytes, size_t size, size_t *quoted_size)
-{
-    const char *end = bytes + size;
-    char *copy = malloc(2 * size + 1), *to = copy; /* there is something between two numbers */
-    bool is_text = false;
-    while (copy != NULL && bytes < end) {
-        size_t length = is_text ? 0 : strspn(bytes, "+-.0123456789eE");
-        bool is_number = length > 0 && *bytes != 'e' && *bytes != 'E';
-        if (is_number && is_too_big(bytes)) {
-            *to++ = '"';
-            to = mempcpy(to, bytes, length);
-            *to++ = '"';
-            bytes += length;
-            continue;
-        }
-        length = is_number ? length : 1;
-        if (*bytes == '\\' && end - bytes > 1)
-            length = 2;
-        is_text = is_text != (*bytes == '"');
-        to = mempcpy(to, bytes, length);
-        bytes += length;
-    }
-    *quoted_size = copy == NULL ? 0 : (size_t)(to - copy);
-    return copy;
-}
-
-/* Some begin with a byte order mark. */
-static json_t *parse(const char *bytes, size_t size, json_error_t *error)
-{
-    static const char mark[] = "\xef\xbb\xbf";
-    size_t skipped = size >= 3 && memcmp(bytes, mark, 3) == 0 ? 3 : 0, quoted_size;
-    json_t *root = json_loadb(bytes + skipped, size - skipped, JSON_DECODE_ANY, error);
-    if (root != NULL || json_error_code(error) != json_error_numeric_overflow)
-        return root;
-    char *quoted = quote_big_numbers(bytes + skipped, size - skipped, &quoted_size);
-    if (quoted != NULL)
-        root = json_loadb(quoted, quoted_size, JSON_DECODE_ANY, error);
-    free(quoted);
-    return root;
+    static const char *const signs[] = {"[*]", "[?", "[]", "$..", ".*", " | ", "()"};
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+        if (strstr(path, signs[i]) != NULL)
+            return true;
+    return false;
 }
 
 bool json_value_find(const char *bytes, size_t size, const char *path, char *value,
                      size_t value_size)
 {
     json_error_t error;
-    json_t *root = parse(bytes, size, &error);
+    json_t *root = foreign_json_read(bytes, size, JSON_DECODE_ANY, &error);
     if (root == NULL) {
         text_format(value, value_size, "the body is not JSON: %s (line %d)", error.text,
                     error.line);
         return false;
     }
-    const json_t *json = find_value(root, path);
+    const json_t *json = find_value(root, path); /* Keys may have brackets, so this comes first. */
+    json_auto_t *noted = json != NULL ? NULL : follow_notation(root, path + (path[0] == '$'));
+    json = json != NULL ? json : noted;
     if (json != NULL)
         write_value(json, value, value_size);
     else

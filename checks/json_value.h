@@ -5,10 +5,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The value at `path`, such as "nodes.0.role" (names of objects, places in arrays), as text: of a
+/* The value at `path`, such as "nodes.0.role", "$.nodes[0].role" or "nodes.length", as text: of a
  * string itself, else as JSON. False: there is none, or that is no JSON; why is written in place of
  * it. */
 bool json_value_find(const char *bytes, size_t size, const char *path, char *value,
                      size_t value_size);
+
+/* Does the path use a part of JSONPath or jq that selects several values or computes one? */
+bool json_value_is_query(const char *path);
 
 #endif

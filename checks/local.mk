@@ -13,6 +13,7 @@ libchecks_a_SOURCES = \
 	checks/host.c checks/host.h \
 	checks/holder.c \
 	checks/http.c \
+	checks/http_ask.c checks/http_ask.h \
 	checks/http_judge.c checks/http_judge.h \
 	checks/http_page.c checks/http_page.h \
 	checks/http_session.c checks/http_session.h \
@@ -57,6 +58,7 @@ libchecks_a_SOURCES = \
 	checks/kinds/tcp.c \
 	checks/kinds/wire.h \
 	checks/kinds/zookeeper.c \
+	checks/match.c checks/match.h \
 	checks/own_socket.c checks/own_socket.h \
 	checks/params.h \
 	checks/passive_order.h \
@@ -71,7 +73,7 @@ libchecks_a_SOURCES = \
 	checks/talk_run.c checks/talk_http.c checks/talk_run.h \
 	checks/talk_kind.c checks/talk_kind.h
 include_HEADERS = checks/ephor_check.h checks/ephor_resident.h
-libchecks_a_CFLAGS = $(AM_CFLAGS) $(NGHTTP2_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(NETTLE_CFLAGS) $(XXHASH_CFLAGS)
+libchecks_a_CFLAGS = $(AM_CFLAGS) $(NGHTTP2_CFLAGS) $(PCRE2_CFLAGS) $(PROTOBUF_C_CFLAGS) $(JANSSON_CFLAGS) $(NETTLE_CFLAGS) $(XXHASH_CFLAGS)
 
 # Kinds that need a library which ephord is not to bring along: shared objects, made without libtool.
 modulesdir = $(prefix)/lib/ephor/checks

@@ -10,6 +10,7 @@
  *   a process of its own still holds the pipe       by exit status                pipe-held */
 #include "checks/plugin.h"
 
+#include "checks/params.h"
 #include "checks/plugin_output.h"
 
 #include "orchestrator/base/mask.h"
@@ -158,15 +159,39 @@ static void say_not_started(struct check_run *run, int errno_value, const char *
     check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, reason, "%s", text);
 }
 
-/* sudo and setuid programs say that it does not work, but not what to do here. */
-static void say_how_to_gain(struct check_run *run, const struct exec_result *result)
+static bool has_said(const struct check_run *run, const struct exec_result *result,
+                     const char *text)
+{
+    return strstr(result->err, text) != NULL || strstr(run->observation.output, text) != NULL;
+}
+
+/* Programs say that they lack a right, but not what to do here. */
+static void say_how_to_gain(struct check_run *run, const struct plugin_limit *limit,
+                            const struct exec_result *result)
 {
     struct observation *o = &run->observation;
     size_t used = strlen(o->output);
-    if (strstr(result->err, "no new privileges") != NULL ||
-        strstr(o->output, "setuid root") != NULL)
+    const char *setting = NULL;
+    if (!limit->may_gain && has_said(run, result, "no new privileges"))
+        setting = "new_privileges = true";
+    else if (limit->is_without_raw && (has_said(run, result, "Operation not permitted") ||
+                                       has_said(run, result, "create socket")))
+        setting = "raw_sockets = \"yes\"";
+    else if (!limit->may_gain && has_said(run, result, "setuid root"))
+        setting = "new_privileges = true";
+    if (setting != NULL)
         text_format(o->output + used, sizeof(o->output) - used,
-                    " (Ephor: allow it with new_privileges = true in this check)");
+                    " (Ephor: allow it with %s in this check)", setting);
+}
+
+struct plugin_limit plugin_limit_of(const Ephor__Check *check)
+{
+    return (struct plugin_limit){.timeout_ms = check->timeout_ms,
+                                 .timeout_state = check->timeout_state,
+                                 .may_gain = check->new_privileges,
+                                 .is_script = check->is_script,
+                                 .is_without_raw =
+                                     strcmp(check_param(check, "raw_sockets"), "no") == 0};
 }
 
 void plugin_judge(struct check_run *run, const struct plugin_limit *limit,
@@ -190,8 +215,8 @@ void plugin_judge(struct check_run *run, const struct plugin_limit *limit,
         say_not_started(run, result->code, result->err);
         break;
     }
-    if (run->observation.state != EPHOR__STATE__STATE_OK && !limit->may_gain)
-        say_how_to_gain(run, result);
+    if (run->observation.state != EPHOR__STATE__STATE_OK)
+        say_how_to_gain(run, limit, result);
 }
 
 static void on_done(void *data, const struct exec_result *result)
@@ -227,12 +252,11 @@ static int plugin_start(struct check_run *run, const Ephor__Check *check)
     struct plugin_run *plugin = calloc(1, sizeof(*plugin));
     if (plugin == NULL)
         return ERR_NOMEM;
-    *plugin = (struct plugin_run){.run = run,
-                                  .limit = {check->timeout_ms, check->timeout_state,
-                                            check->new_privileges, check->is_script}};
+    *plugin = (struct plugin_run){.run = run, .limit = plugin_limit_of(check)};
     struct exec_params params = {.argv = argv,
                                  .timeout_ms = check->timeout_ms,
                                  .may_gain = check->new_privileges,
+                                 .is_without_raw = plugin->limit.is_without_raw,
                                  .out_max = OUT_MAX,
                                  .err_max = ERR_MAX,
                                  .on_done = on_done,

@@ -8,9 +8,12 @@
 struct plugin_limit { /* of the check */
     int64_t timeout_ms;
     Ephor__State timeout_state;
-    bool may_gain;  /* privileges, as far as Ephor has a say in that */
-    bool is_script; /* each exit status but 0 is a failure */
+    bool may_gain;       /* privileges, as far as Ephor has a say in that */
+    bool is_script;      /* each exit status but 0 is a failure */
+    bool is_without_raw; /* It does not get CAP_NET_RAW. */
 };
+
+struct plugin_limit plugin_limit_of(const Ephor__Check *check);
 
 /* Fill in the observation of the run. */
 void plugin_judge(struct check_run *run, const struct plugin_limit *limit,

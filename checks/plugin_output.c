@@ -55,10 +55,33 @@ static struct piece without_idle_bar(struct piece line)
     return trimmed(line);
 }
 
+/* Returns the end of a terminal's code for colours, such as ESC [ 1 ; 31 m, or `at`. */
+static const char *skip_colour(const char *at, const char *end)
+{
+    if (end - at < 3 || at[0] != '\033' || at[1] != '[')
+        return at;
+    const char *last = at + 2;
+    while (last < end - 1 && ((*last >= '0' && *last <= '9') || *last == ';'))
+        last++;
+    return *last == 'm' ? last + 1 : at;
+}
+
+static size_t copy_without_colours(char *dst, size_t dst_size, struct piece piece)
+{
+    size_t size = 0;
+    for (const char *at = piece.start; at < piece.end && size < dst_size;) {
+        const char *next = skip_colour(at, piece.end);
+        if (next == at)
+            dst[size++] = *next++;
+        at = next;
+    }
+    return size;
+}
+
 /* Append the piece, cleaned, behind `separator` if there is something already. False: cut. */
 static bool append(char *dst, size_t dst_size, const char *separator, struct piece piece)
 {
-    char clean[PIECE_MAX + 8];
+    char plain[PIECE_MAX + 16], clean[PIECE_MAX + 8];
     size_t used = strlen(dst);
     PRE(dst_size <= PIECE_MAX);
     if (piece.start == piece.end)
@@ -66,6 +89,8 @@ static bool append(char *dst, size_t dst_size, const char *separator, struct pie
     if (used > 0 && !text_copy(dst + used, dst_size - used, separator))
         return false;
     used = strlen(dst);
+    if (memchr(piece.start, '\033', (size_t)(piece.end - piece.start)) != NULL)
+        piece = (struct piece){plain, plain + copy_without_colours(plain, sizeof(plain), piece)};
     /* with room for a bit more than fits, so that a cut shows in the size */
     text_sanitize(clean, dst_size + REPLACEMENT_SIZE + 1, piece.start,
                   (size_t)(piece.end - piece.start));

@@ -192,7 +192,9 @@ static void judge(const struct remote_check *remote_check, const Ephor__RemoteCh
 
 static struct plugin_limit limit_of(const Ephor__Check *check)
 {
-    return (struct plugin_limit){check->timeout_ms, check->timeout_state, true, check->is_script};
+    struct plugin_limit limit = plugin_limit_of(check);
+    limit.may_gain = true;
+    return limit;
 }
 
 void remote_check_judge(const Ephor__Check *check, const Ephor__RemoteCheckDone *done,

@@ -24,7 +24,7 @@ struct worker {
     struct residents *residents;
     struct worker *next;
     char *program;
-    bool may_gain; /* privileges */
+    struct plugin_limit rights; /* of the check that has started it */
     struct exec *exec;
     struct resident_run *run; /* NULL: it waits to be asked */
     struct timer *idle;
@@ -227,10 +227,12 @@ static void ask(struct worker *worker, struct resident_run *r)
 }
 
 static struct worker *find_idle(const struct residents *residents, const char *program,
-                                bool may_gain)
+                                const struct plugin_limit *rights)
 {
     for (struct worker *worker = residents->workers; worker != NULL; worker = worker->next)
-        if (worker->run == NULL && !worker->is_ending && worker->may_gain == may_gain &&
+        if (worker->run == NULL && !worker->is_ending &&
+            worker->rights.may_gain == rights->may_gain &&
+            worker->rights.is_without_raw == rights->is_without_raw &&
             strcmp(worker->program, program) == 0)
             return worker;
     return NULL;
@@ -239,8 +241,9 @@ static struct worker *find_idle(const struct residents *residents, const char *p
 static void on_done(void *data, const struct exec_result *result);
 
 /* NULL: see e and errno_value. */
-static struct worker *start_worker(struct residents *residents, const char *program, bool may_gain,
-                                   int *errno_value, int *err, struct errbuf *e)
+static struct worker *start_worker(struct residents *residents, const char *program,
+                                   const struct plugin_limit *rights, int *errno_value, int *err,
+                                   struct errbuf *e)
 {
     static const char *const env[] = {"EPHOR_RESIDENT=1", NULL};
     const char *const argv[] = {program, NULL};
@@ -250,13 +253,14 @@ static struct worker *start_worker(struct residents *residents, const char *prog
         return NULL;
     worker->residents = residents;
     worker->program = strdup(program);
-    worker->may_gain = may_gain;
+    worker->rights = *rights;
     worker->idle = timer_new(residents->loop, on_idle, worker);
     buf_init(&worker->out, OUT_MAX);
     struct exec_params params = {.argv = argv,
                                  .env = env,
                                  .err_max = ERR_MAX,
-                                 .may_gain = may_gain,
+                                 .may_gain = rights->may_gain,
+                                 .is_without_raw = rights->is_without_raw,
                                  .has_input = true,
                                  .on_output = on_output,
                                  .on_done = on_done,
@@ -289,7 +293,7 @@ static void ask_another(const struct worker *gone)
     struct resident_run *r = gone->run;
     struct check_run *run = r->run;
     struct worker *worker =
-        start_worker(gone->residents, gone->program, gone->may_gain, &errno_value, &err, &e);
+        start_worker(gone->residents, gone->program, &gone->rights, &errno_value, &err, &e);
     if (worker != NULL) {
         ask(worker, r);
         return;
@@ -323,15 +327,12 @@ static int resident_start(struct check_run *run, const Ephor__Check *check)
     struct resident_run *r = calloc(1, sizeof(*r));
     if (r == NULL)
         return ERR_NOMEM;
-    *r = (struct resident_run){.run = run,
-                               .limit = {check->timeout_ms, check->timeout_state,
-                                         check->new_privileges, check->is_script}};
+    *r = (struct resident_run){.run = run, .limit = plugin_limit_of(check)};
     write_question(&r->question, check);
     r->timer = timer_new(run->context->loop, on_timeout, r);
-    struct worker *worker = find_idle(residents, check->argv[0], check->new_privileges);
+    struct worker *worker = find_idle(residents, check->argv[0], &r->limit);
     if (worker == NULL && r->timer != NULL)
-        worker =
-            start_worker(residents, check->argv[0], check->new_privileges, &errno_value, &err, &e);
+        worker = start_worker(residents, check->argv[0], &r->limit, &errno_value, &err, &e);
     if (r->timer == NULL || worker == NULL) {
         resident_run_free(r);
         return err == ERR_NOMEM ? err : plugin_report_not_started(run, errno_value, &e);

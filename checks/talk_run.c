@@ -77,7 +77,6 @@ static void add_time(struct observation *o, const char *step, int64_t us)
 static void fill_perfdata(struct talk_run *t)
 {
     struct observation *o = &t->run->observation;
-    int64_t end_ms = t->certificate.end_ms;
     size_t size = sizeof(o->perfdata);
     text_format(o->perfdata, size, "time=%.6fs;;;0;%.3f",
                 (double)(now_mono_us() - t->run->started_us) / 1e6, (double)t->timeout_ms / 1e3);
@@ -85,12 +84,8 @@ static void fill_perfdata(struct talk_run *t)
     add_time(o, "connect", t->times.connect_us);
     add_time(o, "tls", t->times.tls_us);
     add_time(o, "firstbyte", t->times.first_byte_us);
+    failure_measure_certificate(t->run, &t->certificate, t->warning_days, t->critical_days);
     size_t used = strlen(o->perfdata);
-    if (end_ms != 0)
-        text_format(o->perfdata + used, size - used,
-                    " certificate=%.2fd;%lld:;%lld:", (double)(end_ms - now_wall_ms()) / 86400e3,
-                    (long long)t->warning_days, (long long)t->critical_days);
-    used = strlen(o->perfdata);
     text_format(o->perfdata + used, size - used, "%s", t->figures);
 }
 

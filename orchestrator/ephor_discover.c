@@ -62,6 +62,7 @@ static int find_targets(struct reading *reading, Ephor__SourceAnswer *answer, st
     reading_set_deadline(reading, 0);
     int err = read_source(reading, e);
     answer->version = reading->version;
+    answer->is_partial = reading->is_partial;
     if (err != ERR_OK)
         return err;
     reading_resolve_hosts(reading);

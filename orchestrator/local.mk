@@ -23,19 +23,19 @@ libsupervisor_a_SOURCES = \
 sbin_PROGRAMS += ephord
 pkglibexec_PROGRAMS += ephor-checker ephor-quorum ephor-actor ephor-status ephor-launcher
 ephord_SOURCES = orchestrator/ephord.c
-ephord_LDADD = libsupervisor.a libconf.a libchecks.a libsys.a libmachine.a libproto.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) \
+ephord_LDADD = libsupervisor.a libconf.a libchecks.a libsys.a libmachine.a libproto.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) \
 	$(UV_LIBS) $(SSL_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(NETTLE_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm
 ephor_checker_SOURCES = orchestrator/ephor_checker.c
-ephor_checker_LDADD = libchecker.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) \
+ephor_checker_LDADD = libchecker.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) \
 	$(UV_LIBS) $(CURL_LIBS) $(SSL_LIBS) $(JANSSON_LIBS) $(NETTLE_LIBS) $(ZLIB_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm
 ephor_quorum_SOURCES = orchestrator/ephor_quorum.c
 ephor_quorum_LDADD = libquorum.a libconsensus.a libsys.a libmachine.a libproto.a libraft.a libcore.a libbase.a \
 	$(UV_LIBS) $(SSL_LIBS) $(ZLIB_LIBS) $(SQLITE_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm -lpthread
 ephor_actor_SOURCES = orchestrator/ephor_actor.c
-ephor_actor_LDADD = libactor.a libactions.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) \
+ephor_actor_LDADD = libactor.a libactions.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) \
 	$(UV_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(NETTLE_LIBS) $(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm -lpthread
 ephor_status_SOURCES = orchestrator/ephor_status.c
-ephor_status_LDADD = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) \
+ephor_status_LDADD = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) \
 	$(UV_LIBS) $(CURL_LIBS) $(JOSE_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(ZLIB_LIBS) $(JANSSON_LIBS) $(SQLITE_LIBS) \
 	$(PROTOBUF_C_LIBS) $(CAPNG_LIBS) $(XXHASH_LIBS) -lm -lpthread
 ephor_launcher_SOURCES = orchestrator/ephor_launcher.c

@@ -31,6 +31,7 @@ BuildRequires:  pkgconfig(libuv) >= 1.40
 BuildRequires:  pkgconfig(libidn2) >= 2.2
 BuildRequires:  pkgconfig(jose) >= 11
 BuildRequires:  pkgconfig(libnghttp2) >= 1.41
+BuildRequires:  pkgconfig(libpcre2-8) >= 10.34
 BuildRequires:  pkgconfig(libxxhash) >= 0.8
 BuildRequires:  pkgconfig(yaml-0.1) >= 0.2.2
 BuildRequires:  pkgconfig(openssl) >= 3.0

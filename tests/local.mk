@@ -37,6 +37,7 @@ if !SANITIZE # it is about what the browser makes of it
 SHIPPED_TESTS += tests/browser/pages.sh
 endif
 
+TESTS += tests/settings/test_expectations.py tests/settings/test_other_software.py tests/actor/test_logins.py
 TESTS += tests/ctl/test_tokens.py tests/config/test_one_configuration.py tests/config/test_web_sites.py
 check_PROGRAMS += made_up_series
 made_up_series_SOURCES = tests/browser/made_up_series.c

@@ -48,6 +48,7 @@ PACKAGES = {
     "snmpwalk": "snmp",
     "sshd": "openssh-server",
     "sudo": "sudo",
+    "tcsh": "tcsh",
     "tinyproxy": "tinyproxy-bin",
     "zsh": "zsh",
     "/lib/systemd/systemd": "systemd",

@@ -115,6 +115,7 @@ FAST_UNITS = \
 	test_observer \
 	test_observer_checks \
 	test_observer_links \
+	test_match \
 	test_observers \
 	test_offer \
 	test_opinion \
@@ -439,6 +440,7 @@ test_other_machines_SOURCES = tests/unit/test_other_machines.c
 test_other_machines_CFLAGS = $(WITH_LITERALS)
 test_own_dir_SOURCES = tests/unit/test_own_dir.c
 test_pages_SOURCES = tests/unit/test_pages.c tests/ctl/stage_policy.c tests/ctl/stage_shop.c
+test_match_SOURCES = tests/settings/test_match.c
 test_passive_lines_SOURCES = tests/unit/test_passive_lines.c
 test_paxos_format_SOURCES = tests/paxos/test_paxos_format.c
 test_perfdata_SOURCES = tests/unit/test_perfdata.c

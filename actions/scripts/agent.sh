@@ -6,6 +6,7 @@ use_agent() { # ocf:PROVIDER:TYPE SERVICE SECONDS -> $agent; if it is not there 
     OCF_RESKEY_CRM_meta_timeout=${3}000 # from it some work out how patient to be
     export OCF_ROOT OCF_RA_VERSION_MAJOR OCF_RA_VERSION_MINOR OCF_RESKEY_CRM_meta_timeout
     export OCF_RESOURCE_TYPE OCF_RESOURCE_PROVIDER OCF_RESOURCE_INSTANCE
+    export OCF_EXIT_REASON_PREFIX=ocf-exit-reason: OCF_OUTPUT_FORMAT=text
     # Pacemaker may still run here. This keeps its tools away from the live cluster.
     CIB_file=/dev/null/cib OCF_RESKEY_CRM_meta_on_node=$(uname -n)
     export CIB_file OCF_RESKEY_CRM_meta_on_node
@@ -107,19 +108,20 @@ count_copies() { # [logged] -> $copies: sole, replicated or unknown
 # shellcheck disable=SC2034
 ocf_action='
 probe() { OCF_RESKEY_CRM_meta_interval=0 "$0" monitor >/dev/null 2>&1; }
-stop() { "$0" stop && rm -f "${EPHOR_SCORE:-}"; }
+act() { OCF_RESKEY_CRM_meta_name=$1 "$0" "$1"; }
+stop() { act stop && rm -f "${EPHOR_SCORE:-}"; }
 promote() {
     score=""
     [ ! -e "${EPHOR_SCORE:-}" ] || { probe; [ $? = 8 ] || read -r score <"$EPHOR_SCORE"; }
     case $score in -*) echo "ocf-exit-reason:the agent has withdrawn its promotion score"; exit 1 ;; esac
-    "$0" promote
+    act promote
 }
 case $1 in
 promote) promote ;;
-demote) "$0" demote || { status=$?; probe; [ $? = 7 ] || exit $status; } ;;
-restart) stop && "$0" start ;;
-restart-promoted) "$0" demote; stop && "$0" start && promote ;;
-*) exec "$0" "$1" ;;
+demote) act demote || { status=$?; probe; [ $? = 7 ] || exit $status; } ;;
+restart) stop && act start ;;
+restart-promoted) act demote; stop && act start && promote ;;
+*) export OCF_RESKEY_CRM_meta_name="$1"; exec "$0" "$1" ;;
 esac'
 # The agent systemd:UNIT, with the exit statuses of OCF. It is a text for "sh -c", because timeout(1) runs no function.
 #   UNIT monitor | UNIT start|restart|stop SERVICE [OPTION]

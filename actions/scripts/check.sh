@@ -34,8 +34,10 @@ run() { # WORD...
         reason=$(
             ulimit -S -v "$room" 2>/dev/null
             "$@" </dev/null 2>&1 >&4 3>&- 4>&- 6>&-
+            status=$?
+            # A child that stays may keep standard error open. If we broke, echo fails, and the status means nothing.
+            echo && printf '%s\n' "$n=$status" >&3
         )
-        printf '%s\n' "$n=$?" >&3
         exit_reason
         [ -z "$reason" ] || printf '%s!%.500s\n' "$n" "$reason" >&3
     } 4>&1 | tell &
@@ -67,14 +69,54 @@ answer() { # TEXT STATUS; a short one takes one write, and so one packet
     [ ${#1} -le 3900 ] || { say "$1"; set -- '' "$2"; }
     printf '%s\n' "$n|$1" "$n=$2" "$n." >&3
 }
-count_processes() { # NAME, as the kernel has it; those that are dead and not buried do not count
-    count=0
+find_processes() { # NAME, as the kernel has it -> $found; those that are dead and not buried do not count
+    found=''
     for file in $(grep -lsxF -e "$1" /proc/[0-9]*/comm); do
         while read -r key value rest; do
-            case $key$value in State:[ZX]) break ;; State:*) count=$((count + 1)); break ;; esac
+            case $key$value in State:[ZX]) break ;; State:*) found="$found ${file%comm}cmdline"; break ;; esac
         done 2>/dev/null <"${file%comm}status"
     done
-    answer $count 0
+}
+count_processes() { # NAME
+    find_processes "$1"
+    set -- $found
+    answer $# 0
+}
+# The controller compares the arguments, because patterns differ among the tools of nodes.
+list_arguments() { # NAME
+    find_processes "$1"
+    echo arguments
+    for file in $found; do
+        { tr '\000\n' '  ' <"$file" && echo; } 2>/dev/null
+    done | sort | uniq -c
+}
+# A device stands for the file system on it. stat would measure /dev, which holds its name.
+measure_disks() { # PATH...
+    for path; do case $path in /dev/*) break ;; esac; path=''; done
+    [ -n "$path" ] || { $within stat -L -f -c '%S %b %f %a %c %d %n' -- "$@"; return; }
+    status=0
+    for path; do
+        mount=$path
+        if [ -b "$path" ]; then
+            mount=$(find_mount "$path")
+            [ -n "$mount" ] || { echo "$path is not mounted" >&2; status=1; continue; }
+        fi
+        found=$($within stat -L -f -c '%S %b %f %a %c %d' -- "$mount") || { status=$?; continue; }
+        printf '%s\n' "$found $path"
+    done
+    return $status
+}
+find_mount() { # DEVICE; Btrfs has numbers of its own, so the name is compared, too
+    wanted=$(stat -L -c '0x%t 0x%T' -- "$1") device=$(readlink -f -- "$1")
+    wanted=$((${wanted% *})):$((${wanted#* }))
+    while read -r key value number rest; do
+        value=${rest#* - * } rest=${rest#* }
+        case $value in /dev/*) value=$(readlink -f -- "${value%% *}") ;; esac
+        if [ "$number" = "$wanted" ] || [ "$value" = "$device" ]; then
+            printf '%b' "$(printf '%s' "${rest%% *}" | sed 's/\\/\\0/g')"
+            return
+        fi
+    done </proc/self/mountinfo
 }
 look_at_file() { # PATH; where a file system does not answer, only what has a limit may ask it
     found=$($within stat -L -c '%Y %s' -- "$1" 2>/dev/null)
@@ -96,7 +138,8 @@ ask_agent() { # agent SERVICE ocf:PROVIDER:TYPE NAME=VALUE...
         case ${word%%=*} in '' | *[!0-9A-Za-z_]*) printf '%s\n' "$n?malformed parameter" >&3; exit ;; esac
         export "OCF_RESKEY_$word"
     done
-    export OCF_RESKEY_CRM_meta_interval=0
+    export OCF_RESKEY_CRM_meta_interval=$((interval * 1000)) # 0 makes it a probe
+    [ "$interval" = 0 ] || set_meta name=monitor
     run monitor 5>&3
     wait
 }
@@ -172,16 +215,17 @@ ask_host() { # WORD...
     exit
 }
 start_check() { # WORD...
+    [ "$n" != 000 ] || { next_interval=$seconds; return; }
     [ "$n" != 00 ] || { next_members=$seconds next_logged=${1:-}; return; }
-    members=$next_members logged=$next_logged next_members='' next_logged=''
+    members=$next_members logged=$next_logged interval=$next_interval next_members='' next_logged='' next_interval=0
     allowed_check "$@" || { printf '%s\n' "$n?$why"; return; }
     within="run_limited $seconds"
     case ${1:-} in
     host) ask_host "$@" ;;
     load) tell_load ;;
     memory) tell_memory ;;
-    process) count_processes "$2" & ;;
-    disk) shift; run $within stat -L -f -c '%S %b %f %a %c %d %n' -- "$@" ;;
+    process) if [ $# = 2 ]; then count_processes "$2" & else run list_arguments "$2"; fi ;;
+    disk) shift; run measure_disks "$@" ;;
     file) look_at_file "$2" & ;;
     listeners) run list_listeners ;;
     agent) ask_agent "$@" & ;;
@@ -196,5 +240,5 @@ serve_checks() {
 
 exec 3>&1
 echo ready
-next_members='' next_logged='' has_host=''
+next_members='' next_logged='' next_interval=0 has_host=''
 serve_checks

@@ -24,7 +24,8 @@ if [ $# -eq 0 ]; then
     set -- "${SSH_ORIGINAL_COMMAND##* }"
     case $SSH_ORIGINAL_COMMAND in *' ephor-watch-1 # ephor-lease-1') set -- ephor-watch-1 ;; esac
     case $1 in ephor-*) ;; *) echo "this key is for Ephor, and for nothing else"; exit 1 ;; esac
-    # Servers that take no long commands, such as Dropbear, get the program on standard input.
+    # The mark ends what a profile has printed. What a command has no room for comes on standard input.
+    case $SSH_ORIGINAL_COMMAND in *' echo ephor-begins;'*) echo ephor-begins ;; esac
     case $SSH_ORIGINAL_COMMAND in *' eval "$p"'*)
         while IFS= read -r gate_rest && [ "$gate_rest" != . ]; do :; done ;;
     esac

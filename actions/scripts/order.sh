@@ -95,6 +95,14 @@ find_starting() { # WORD... -> $starting
     done
     return 1
 } 2>/dev/null
+# With KillUserProcesses, logind ends a daemon together with the SSH session that has started it. This shell therefore
+# moves into a scope of its own, which lasts as long as anything in it runs. If that fails, the command runs anyway.
+leave_session() {
+    [ -O / ] && [ -d /run/systemd/system ] && grep -q '/session-[^/]*\.scope$' /proc/self/cgroup || return 0
+    printf '%s\n' "pid=$$" 'path=$(sed -n "s/^0:://p; s/^[0-9]*:name=systemd://p" /proc/self/cgroup | head -n 1)' \
+        'for tree in "" /unified /systemd; do echo $pid >"/sys/fs/cgroup$tree$path/cgroup.procs"; done' |
+        timeout 2 systemd-run --quiet --collect --no-ask-password --scope --description "Started by Ephor: $key" /bin/sh
+} >/dev/null 2>&1 9>&-
 find_memory || { say "refused $why"; exit 1; }
 read -r boot </proc/sys/kernel/random/boot_id
 recall epoch; epoch=${found:-0}
@@ -130,6 +138,7 @@ while [ "$argc" -gt 0 ]; do # the words of the command alone
     argc=$((argc - 1))
 done
 shift "$paramc"
+case $kind:${1:-} in ends:* | arm:* | *:systemd:* | *:systemctl | */systemctl) ;; *) leave_session ;; esac
 role=$dir/roles/$key lock=$key
 [ "$kind" != arm ] || { read_role; check_stop_command "${1:-}"; lock=$key@role; }
 recall cluster

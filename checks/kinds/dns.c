@@ -1,5 +1,6 @@
 /* DNS (RFC 1035): does a server answer a question, and with what is expected? */
 #include "checks/kinds/list.h"
+#include "checks/match.h"
 #include "orchestrator/base/dns_name.h"
 
 #include <arpa/inet.h>
@@ -19,10 +20,10 @@ enum {
 static const struct {
     const char *name;
     uint16_t type;
-} records[] = {{"A", 1},   {"NS", 2},   {"CNAME", 5}, {"SOA", 6}, {"PTR", 12},
-               {"MX", 15}, {"TXT", 16}, {"AAAA", 28}, {"SRV", 33}};
+} records[] = {{"A", 1},   {"NS", 2},   {"CNAME", 5}, {"SOA", 6},  {"PTR", 12},
+               {"MX", 15}, {"TXT", 16}, {"AAAA", 28}, {"SRV", 33}, {"CAA", 257}};
 
-enum type { A = 1, SOA = 6, PTR = 12, MX = 15, TXT = 16, AAAA = 28, SRV = 33 };
+enum type { A = 1, SOA = 6, PTR = 12, MX = 15, TXT = 16, AAAA = 28, SRV = 33, CAA = 257 };
 
 struct dns {
     uint16_t id;
@@ -117,6 +118,7 @@ static void begin(struct ephor_talk *talk)
         ephor_end(talk, EPHOR_UNKNOWN, "unsupported", "'%.100s' is not a DNS name", name);
         return;
     }
+    packet[size] = (uint8_t)(type >> 8);
     packet[size + 1] = (uint8_t)type;
     packet[size + 3] = 1; /* Internet */
     size += 4;
@@ -162,18 +164,30 @@ static bool is_same_words(const char *a, const char *b)
     }
 }
 
-/* Addresses, names and texts have several spellings. */
-static bool is_expected(uint32_t type, const char *value, const char *expect)
+/* Addresses, names and texts have several spellings. Each value here ends with a NUL. */
+static bool is_same_name(const char *expect, const char *value, [[maybe_unused]] size_t size)
 {
     uint8_t address[16], other[16];
-    char joined[VALUE_SIZE];
-    if (type == AAAA && inet_pton(AF_INET6, expect, other) == 1)
+    const char *target = strrchr(value, ' '); /* of MX and SRV, behind their numbers */
+    if (inet_pton(AF_INET6, expect, other) == 1)
         return inet_pton(AF_INET6, value, address) == 1 && memcmp(address, other, 16) == 0;
-    if (type == TXT && expect[0] == '"') {
+    return is_same_words(value, expect) || (target != NULL && is_same_words(target, expect));
+}
+
+static bool is_same_text(const char *expect, const char *value, [[maybe_unused]] size_t size)
+{
+    char joined[VALUE_SIZE];
+    if (expect[0] == '"')
         join_quoted(expect, joined);
-        return strcasecmp(value, joined) == 0;
-    }
-    return type == TXT ? strcasecmp(value, expect) == 0 : is_same_words(value, expect);
+    return strcasecmp(value, expect[0] == '"' ? joined : expect) == 0;
+}
+
+/* The whole record as dig prints it, or only the value in its quotes. */
+static bool is_same_authority(const char *expect, const char *value, size_t size)
+{
+    char joined[VALUE_SIZE];
+    join_quoted(value, joined);
+    return strcasecmp(value, expect) == 0 || is_same_text(expect, joined, size);
 }
 
 /* ---------------------------------------------------------------- the answer */
@@ -190,6 +204,21 @@ static void take_text(struct reader *r, size_t end, char value[VALUE_SIZE])
     value[used] = '\0';
 }
 
+/* RFC 8659 has flags, a tag behind its length, and a value up to the end. */
+static void take_authority(struct reader *r, size_t end, char value[VALUE_SIZE])
+{
+    size_t used = (size_t)snprintf(value, VALUE_SIZE, "%u ", take_number(r, 1));
+    size_t tag_end = take_number(r, 1);
+    tag_end += r->at;
+    while (!r->is_broken && r->at < end && used + 5 < VALUE_SIZE) {
+        char c = (char)take_number(r, 1);
+        value[used++] = c >= ' ' && c < 127 ? c : '?';
+        if (r->at == tag_end)
+            used = (size_t)(stpcpy(value + used, " \"") - value);
+    }
+    stpcpy(value + used, "\"");
+}
+
 /* What an answer says, as people write it. */
 static void take_value(struct ephor_talk *talk, struct reader *r, uint32_t type, size_t size,
                        char value[VALUE_SIZE])
@@ -201,6 +230,8 @@ static void take_value(struct ephor_talk *talk, struct reader *r, uint32_t type,
         inet_ntop(type == A ? AF_INET : AF_INET6, r->bytes + r->at, value, VALUE_SIZE);
     } else if (type == TXT) {
         take_text(r, end, value);
+    } else if (type == CAA) {
+        take_authority(r, end, value);
     } else if (type == MX) {
         uint32_t preference = take_number(r, 2);
         take_name(r, name);
@@ -221,14 +252,28 @@ static void take_value(struct ephor_talk *talk, struct reader *r, uint32_t type,
 
 struct found {
     uint32_t count;
-    bool is_expected;
+    struct match match;
     char all[ANSWERS_SHOWN_SIZE];
+    char list[2 * MATCH_TERM_SIZE];
 };
+
+/* Names and addresses have no commas, so these separate several of them, as for check_dns. */
+static void start_match(struct ephor_talk *talk, struct found *found)
+{
+    const char *expect = ephor_setting(talk, "expect");
+    uint16_t type = type_of(ephor_setting(talk, "record"));
+    if (type == TXT || type == CAA)
+        found->match = (struct match){.wanted = expect,
+                                      .compare = type == TXT ? is_same_text : is_same_authority};
+    else
+        found->match =
+            (struct match){.wanted = match_split(expect, found->list, sizeof(found->list)),
+                           .compare = is_same_name};
+}
 
 static void take_answers(struct ephor_talk *talk, struct reader *r, uint32_t count,
                          struct found *found)
 {
-    const char *expect = ephor_setting(talk, "expect");
     uint16_t wanted = type_of(ephor_setting(talk, "record"));
     char name[NAME_MAX_SIZE], value[VALUE_SIZE];
     for (uint32_t i = 0; i < count && !r->is_broken; i++) {
@@ -247,7 +292,7 @@ static void take_answers(struct ephor_talk *talk, struct reader *r, uint32_t cou
             size_t used = strlen(found->all);
             snprintf(found->all + used, sizeof(found->all) - used, "%s%s", used > 0 ? ", " : "",
                      value);
-            found->is_expected = found->is_expected || is_expected(type, value, expect);
+            match_see(&found->match, value, strlen(value));
             found->count++;
         }
         r->at = end;
@@ -262,16 +307,20 @@ static void judge(struct ephor_talk *talk, uint32_t code, const struct found *fo
                                         "reports that there is no such name (NXDOMAIN)",
                                         "has no answers of that kind",
                                         "refuses to answer (REFUSED)"};
-    const char *name = ephor_setting(talk, "query"), *expect = ephor_setting(talk, "expect");
+    const char *name = ephor_setting(talk, "query");
     const char *record = ephor_setting(talk, "record");
+    char shown[MATCH_SHOWN_SIZE];
+    struct match_term failed;
     if (code != 0)
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "%s %s: the server %s", name, record,
                   code < 6 ? codes[code] : "answers with an unknown error");
     else if (found->count == 0)
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "%s has no record %s", name, record);
-    else if (expect[0] != '\0' && !found->is_expected)
+    else if (found->match.has_given_up)
+        ephor_end(talk, EPHOR_UNKNOWN, "unsupported", "%s", MATCH_GAVE_UP);
+    else if (!match_has_all(&found->match, &failed))
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "%s %s is %s, wanted %s", name, record, found->all,
-                  expect);
+                  match_describe(found->match.wanted, "and", shown));
     else
         ephor_end(talk, EPHOR_OK, "", "%s %s is %s", name, record, found->all);
 }
@@ -281,8 +330,9 @@ static bool is_cut(struct ephor_talk *talk, uint32_t flags, const struct found *
 {
     enum { TRUNCATED = 0x0200 };
     const struct dns *dns = talk->own;
-    bool is_settled =
-        found->is_expected || (found->count > 0 && ephor_setting(talk, "expect")[0] == '\0');
+    struct match_term failed;
+    bool is_settled = found->count > 0 && !match_is_list(found->match.wanted) &&
+                      match_has_all(&found->match, &failed);
     return (flags & TRUNCATED) != 0 && !dns->is_tcp && !is_settled;
 }
 
@@ -301,6 +351,7 @@ static void take_message(struct ephor_talk *talk, const char *bytes, size_t size
         take_name(&r, name);
         take_number(&r, 4);
     }
+    start_match(talk, &found);
     take_answers(talk, &r, answers, &found);
     if (is_cut(talk, flags, &found)) {
         dns->is_tcp = true;

@@ -3,6 +3,7 @@
 #include "checks/kinds/list.h"
 #include "checks/kinds/stranger.h"
 #include "checks/kinds/unmeasured.h"
+#include "orchestrator/base/foreign_json.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -148,7 +149,7 @@ static size_t take(struct ephor_talk *talk, const char *bytes, size_t size)
         ask_health(talk, "");
         return size;
     }
-    json_t *json = size > JSON_SIZE_MAX ? NULL : json_loadb(bytes, size, 0, NULL);
+    json_t *json = size > JSON_SIZE_MAX ? NULL : foreign_json_read(bytes, size, 0, NULL);
     if (!json_is_object(json))
         ephor_end(talk, EPHOR_CRITICAL, "protocol", "this is not etcd: HTTP %d, %s", talk->status,
                   stranger_words(words, bytes, size));

@@ -2,6 +2,7 @@
  * tells of others, so that a Prometheus that does not answer is no reason to do anything. */
 #include "checks/kinds/list.h"
 #include "checks/kinds/stranger.h"
+#include "orchestrator/base/foreign_json.h"
 
 #include <jansson.h>
 #include <math.h>
@@ -141,7 +142,7 @@ static void judge(struct ephor_talk *talk, const json_t *answer)
 
 static size_t take(struct ephor_talk *talk, const char *bytes, size_t size)
 {
-    json_t *json = size > JSON_SIZE_MAX ? NULL : json_loadb(bytes, size, 0, NULL);
+    json_t *json = size > JSON_SIZE_MAX ? NULL : foreign_json_read(bytes, size, 0, NULL);
     char words[STRANGER_WORDS_SIZE];
     if (talk->status == 401)
         ephor_end(talk, EPHOR_UNKNOWN, "refusal", "it rejects the login: see user, secret_file");

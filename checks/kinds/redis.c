@@ -55,6 +55,21 @@ static const char *find(const char *info, const char *key)
     return NULL;
 }
 
+/* Returns why a master rejects writes, or NULL. Another server would have the same limits, so this
+ * is no reason for a failover. */
+static const char *find_obstacle(const char *info)
+{
+    const char *good = find(info, "min_slaves_good_slaves");
+    const char *policy = find(info, "maxmemory_policy"), *limit = find(info, "maxmemory");
+    const char *used = find(info, "used_memory"), *apart = find(info, "mem_not_counted_for_evict");
+    if (good != NULL && good[0] == '0')
+        return "it has fewer replicas than min-replicas-to-write";
+    if (policy == NULL || limit == NULL || used == NULL || strncmp(policy, "noeviction", 10) != 0)
+        return NULL;
+    double counted = strtod(used, NULL) - (apart == NULL ? 0 : strtod(apart, NULL));
+    return limit[0] != '0' && counted > strtod(limit, NULL) ? "it has reached maxmemory" : NULL;
+}
+
 static void judge_info(struct ephor_talk *talk, const char *info)
 {
     const char *wanted = ephor_setting(talk, "role");
@@ -68,7 +83,7 @@ static void judge_info(struct ephor_talk *talk, const char *info)
         ephor_measure(talk, "lag", strtod(quiet, NULL), "s", ephor_setting(talk, "warning"),
                       ephor_setting(talk, "critical"));
     if (size == 0)
-        ephor_end(talk, EPHOR_UNKNOWN, "protocol", "INFO replication does not contain a role");
+        ephor_end(talk, EPHOR_UNKNOWN, "protocol", "INFO does not contain a role");
     else if (strcmp(wanted, "any") != 0 && is_replica != (strcmp(wanted, "replica") == 0))
         ephor_end(talk, EPHOR_CRITICAL, is_following ? "secondary" : "wrong",
                   "it is a %s%s, wanted a %s", is_replica ? "replica" : "master",
@@ -76,6 +91,9 @@ static void judge_info(struct ephor_talk *talk, const char *info)
     else if (link != NULL && strncmp(link, "up", 2) != 0)
         ephor_end(talk, EPHOR_CRITICAL, "wrong",
                   "it is a replica without a connection to its master");
+    else if (!is_replica && find_obstacle(info) != NULL)
+        ephor_end(talk, EPHOR_WARNING, "threshold", "it is a master, but accepts no writes: %s",
+                  find_obstacle(info));
     else
         ephor_end(talk, EPHOR_OK, "", "it answers and is a %s", is_replica ? "replica" : "master");
 }
@@ -121,7 +139,7 @@ static void judge_line(struct ephor_talk *talk, const char *line, int size)
     else if (redis->step == AUTH)
         ask(talk, PING, "PING\r\n");
     else if (ephor_setting(talk, "role")[0] != '\0')
-        ask(talk, INFO, "INFO replication\r\n");
+        ask(talk, INFO, "INFO\r\n");
     else
         ephor_end(talk, EPHOR_OK, "", "it answers");
 }

@@ -72,6 +72,9 @@ void client_judge_role(struct ephor_talk *talk, const struct client_role *role)
                   "it is a replica without a connection to its primary");
     else if (!role->is_replica && role->is_read_only)
         ephor_end(talk, EPHOR_CRITICAL, "wrong", "it is a primary, but read-only");
+    else if (!role->is_replica && role->lacks_standby) /* A failover would need one, too. */
+        ephor_end(talk, EPHOR_WARNING, "threshold",
+                  "it is a primary, but its commits wait for a synchronous standby");
     else
         ephor_end(talk, EPHOR_OK, "", "it answers and is a %s",
                   role->is_replica ? "replica" : "primary");

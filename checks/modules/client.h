@@ -14,9 +14,10 @@ void client_judge_value(struct ephor_talk *talk, const char *value);
 
 struct client_role {
     bool is_replica;
-    bool is_linked;    /* a replica: it hears its primary */
-    bool is_read_only; /* a primary that takes no writes */
-    double lag_s;      /* of a replica; below 0: it does not tell */
+    bool is_linked;     /* a replica: it hears its primary */
+    bool lacks_standby; /* a primary whose commits wait for one */
+    bool is_read_only;  /* a primary that takes no writes */
+    double lag_s;       /* of a replica; below 0: it does not tell */
 };
 
 /* Against the setting role. */

@@ -20,7 +20,10 @@
     " EXISTS (SELECT FROM pg_stat_wal_receiver WHERE pid IS NOT NULL),"                           \
     " current_setting('transaction_read_only') = 'on' AND NOT pg_is_in_recovery(),"               \
     " CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()" \
-    " THEN 0 ELSE extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) END"
+    " THEN 0 ELSE extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) END,"   \
+    " current_setting('synchronous_standby_names') <> ''"                                         \
+    " AND current_setting('synchronous_commit') NOT IN ('off', 'local')"                          \
+    " AND NOT EXISTS (SELECT FROM pg_stat_replication)"
 
 enum { HASHINGS_MAX = 100000 }; /* a tenth of a second; PostgreSQL wants 4096 */
 enum hashing { FINE, NOT_YET, TOO_MUCH };
@@ -144,7 +147,7 @@ static void judge(struct ephor_talk *talk)
         client_judge_value(talk, is_null ? NULL : PQgetvalue(row, 0, 0));
         return;
     }
-    if (row == NULL || PQnfields(row) != 4) {
+    if (row == NULL || PQnfields(row) < 4) {
         ephor_end(talk, EPHOR_CRITICAL, "protocol", "it does not report its role");
         return;
     }
@@ -152,6 +155,7 @@ static void judge(struct ephor_talk *talk)
         .is_replica = is_true(row, 0),
         .is_linked = is_true(row, 1),
         .is_read_only = is_true(row, 2),
+        .lacks_standby = PQnfields(row) > 4 && is_true(row, 4),
         .lag_s = PQgetisnull(row, 0, 3) ? -1 : strtod(PQgetvalue(row, 0, 3), NULL),
     };
     client_judge_role(talk, &role);

@@ -157,6 +157,10 @@ int device_report(const struct actor *actor, const struct device_order *order, s
     if (options.failed || input.failed)
         err = err_set(e, ERR_LIMIT, "its options and secret file are larger than %d MiB",
                       EXEC_INPUT_MAX >> 20);
+    /* By this variable, the agents' library knows that its caller limits the time, and drops its
+     * own limits. It would also drop those that the user has set. */
+    static const char *const as_pacemaker[] = {"PCMK_service=pacemaker-fenced", NULL};
+    params.env = strstr(buf_string(&options), "_timeout=") == NULL ? as_pacemaker : NULL;
     if (err == ERR_OK)
         err = exec_start(exec, actor->loop, &params, NULL, e);
     if (err == ERR_OK) {

@@ -37,6 +37,16 @@ static void set_known_hosts(struct identity *list, size_t number, const Ephor__S
     list->known_hosts_hash = owner->known_hosts_hash;
 }
 
+static void set_jump(struct identity *identity, const char *jump)
+{
+    struct ssh_hop hop;
+    identity->jump = strdup(jump);
+    PRE(identity->jump != NULL);
+    if (jump[0] != '\0' && ssh_hop_parse(jump, &hop))
+        identity->jump_known_hosts =
+            strdup(known_index_select(identity->index, hop.host, hop.port, NULL));
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(a, b);
@@ -58,7 +68,9 @@ struct identity *identities_copy(Ephor__SshIdentity *const *from, size_t count)
         identity->key_size = from[i]->key.len;
         identity->next = list;
         list = identity;
+        identity->certificate = (char *)copy_bytes(&from[i]->certificate);
         set_known_hosts(list, i + 1, from[i]);
+        set_jump(identity, from[i]->jump);
     }
     return list;
 }
@@ -70,6 +82,9 @@ void identities_free(struct identity *list)
         list = identity->next;
         explicit_bzero(identity->key, identity->key_size);
         free(identity->key);
+        free(identity->certificate);
+        free(identity->jump);
+        free(identity->jump_known_hosts);
         if (identity->owns_known_hosts) {
             known_index_free(identity->index);
             free(identity->known_hosts);
@@ -95,8 +110,10 @@ bool identity_equal(const struct identity *a, const struct identity *b)
 {
     if (a == b || a == NULL || b == NULL)
         return a == b;
-    return a->key_size == b->key_size && a->known_hosts_size == b->known_hosts_size &&
-           memcmp(a->key, b->key, a->key_size) == 0 && a->known_hosts_hash == b->known_hosts_hash;
+    /* A renewed certificate is no reason to end a session. */
+    return a->key_size == b->key_size && strcmp(a->jump, b->jump) == 0 &&
+           a->known_hosts_size == b->known_hosts_size && memcmp(a->key, b->key, a->key_size) == 0 &&
+           a->known_hosts_hash == b->known_hosts_hash;
 }
 
 void identity_fill(const struct identity *identity, struct ssh_params *params,
@@ -104,6 +121,9 @@ void identity_fill(const struct identity *identity, struct ssh_params *params,
 {
     params->key = identity->key;
     params->key_size = identity->key_size;
+    params->certificate = identity->certificate;
+    params->jump = identity->jump;
+    params->jump_known_hosts = identity->jump_known_hosts;
     params->known_hosts = known_index_select(identity->index, params->host, params->port, search);
     params->known_hosts_size = strlen(params->known_hosts);
 }

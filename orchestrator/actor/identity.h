@@ -13,6 +13,8 @@ struct identity {
     size_t node_count;
     uint8_t *key;
     size_t key_size;
+    char *certificate, *jump; /* "": none */
+    char *jump_known_hosts;   /* NULL without a jump host */
     uint8_t *known_hosts;
     size_t known_hosts_size;
     uint64_t known_hosts_hash; /* A reload compares the file once for each node. */

@@ -545,9 +545,6 @@ void lease_reply_parse(struct actor_node *node, const char *line)
         read_unknown(node);
     else if (text_starts_with(copy, "error "))
         read_error(node, copy + 6);
-    else if (node->uses_sudo && node->phase == NODE_OPENING && channel_is_from_sudo(copy))
-        text_format(node->problem, sizeof(node->problem), "%.80s%s", copy,
-                    channel_sudo_advice(copy));
     else if (node->chatter++ < CHATTER_MAX)
         log_warning("lease", "%s sent an unexpected line: %.200s", node->name, copy);
     free(copy);

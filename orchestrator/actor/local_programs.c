@@ -124,7 +124,14 @@ static void go_on(struct program *program, enum fence_step step)
 
 static void on_switched(struct program *program, const struct exec_result *result, const char *text)
 {
-    if (result->end != EXEC_EXITED || result->code != 0)
+    char veto[TEXT_SIZE];
+    /* A heuristic that could not even run its test has no opinion. */
+    bool is_veto = is_adviser(device_of(program)) && result->end == EXEC_EXITED &&
+                   result->code != 0 && strstr(result->err, "failed on OS level") == NULL;
+    text_format(veto, sizeof(veto), "%s forbids fencing: %s", device_of(program)->name, text);
+    if (is_veto)
+        end_program(program, EPHOR__RESULT__RESULT_FAILED, veto);
+    else if (result->end != EXEC_EXITED || result->code != 0)
         next_device(program, text);
     else if (device_of(program)->reboots)
         device_did_it(program);

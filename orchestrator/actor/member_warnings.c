@@ -185,6 +185,17 @@ void member_warning_conclude(struct actor_node *node)
     w->last = w->next;
 }
 
+void member_warning_replace(struct actor_node *node, const char *text, bool is_certain)
+{
+    struct warning_answer *next = next_answer(node);
+    const struct member_warning *w = node->actor->findings[node->inquiry.member].warning;
+    *next = w->last;
+    next->is_hint = false;
+    mask_sanitize(next->text, sizeof(next->text), text, strlen(text));
+    member_warning_add_certain(node, is_certain ? text : "");
+    member_warning_conclude(node);
+}
+
 Ephor__MemberWarning *member_warning_report(const struct finding *finding,
                                             Ephor__MemberWarning *message)
 {

@@ -14,6 +14,10 @@ void member_warning_ask(struct actor_node *node, const Ephor__Service *service, 
 void member_warning_read(struct actor_node *node, const char *line); /* It ignores other lines. */
 void member_warning_conclude(struct actor_node *node);               /* The node has answered. */
 
+/* The node has given no answer, and this warning stands for it. The state of BGP stays as it was.
+ */
+void member_warning_replace(struct actor_node *node, const char *text, bool is_certain);
+
 /* Adds a flaw that needs no second inquiry, unless it is "". Call it just before the conclusion. */
 void member_warning_add_certain(struct actor_node *node, const char *text);
 

@@ -323,19 +323,33 @@ static void on_line(void *data, const char *line)
     }
 }
 
+/* Such a member may well hold an address, so this is a warning and no reason to pass it over. */
+static void warn_of_silence(struct actor_node *node, const char *why, bool is_certain)
+{
+    char line[LINE_SIZE];
+    text_format(line, sizeof(line), "its readiness cannot be tested: %s", why);
+    for (size_t i = node->inquiry.member; i < node->actor->member_count;
+         i = next_member(node, i + 1)) {
+        node->inquiry.member = i;
+        member_warning_replace(node, line, is_certain);
+    }
+    end_inquiry(node);
+}
+
 static void on_end(void *data, const char *text)
 {
     struct actor_node *node = data;
     log_debug("ready", "%s: %s", node->name, text);
     node->inquiry.channel = NULL;
-    end_inquiry(node);
+    warn_of_silence(node, text, false); /* The whole session may be ending. */
 }
 
 /* Another channel for the others: what comes on this one may still be the answer of this member. */
 static void give_up(struct actor_node *node)
 {
-    if (!channel_is_open(node->inquiry.channel)) { /* nobody was asked */
-        end_inquiry(node);
+    if (!channel_is_open(node->inquiry.channel)) {
+        warn_of_silence(
+            node, "no SSH session is free, so no command can run: raise MaxSessions to 4", true);
         return;
     }
     channel_close(node->inquiry.channel);

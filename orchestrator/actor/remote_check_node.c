@@ -260,6 +260,16 @@ static Ephor__Check make_former_monitor(const Ephor__Check *check, const Ephor__
     return monitor;
 }
 
+/* As under Pacemaker, the monitor is a probe where the service should not run. An earlier gate
+ * answers this line with a refusal that concerns no check. */
+static bool send_interval(struct actor_node *node, const Ephor__Check *check)
+{
+    char line[32];
+    text_format(line, sizeof(line), "000 %u 0", (check->interval_ms + 999) / 1000);
+    return agent_role_of(node->actor, check->target) == EPHOR__AGENT_ROLE__ROLE_STOPPED ||
+           channel_send(node->remote_checks.channel, line);
+}
+
 static bool send_words(struct actor_node *node, const struct remote_check *remote_check)
 {
     const Ephor__Check *check = remote_check->check;
@@ -275,7 +285,7 @@ static bool send_words(struct actor_node *node, const struct remote_check *remot
     text_format(line, sizeof(line), "%u %lld %zu", remote_check->line,
                 (long long)(remote_check->timeout_ms + 999) / 1000, check->n_argv);
     bool fits = (check->kind != EPHOR__CHECK_KIND__NODE_AGENT ||
-                 agent_scores_prepare(node, check->target)) &&
+                 (send_interval(node, check) && agent_scores_prepare(node, check->target))) &&
                 channel_send(node->remote_checks.channel, line);
     for (size_t i = 0; i < check->n_argv && fits; i++)
         fits = channel_send(node->remote_checks.channel, check->argv[i]);

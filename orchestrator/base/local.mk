@@ -12,6 +12,8 @@ libbase_a_SOURCES = \
 	orchestrator/base/durable_file.c orchestrator/base/durable_file.h \
 	orchestrator/base/file.c orchestrator/base/file.h \
 	orchestrator/base/followers.c orchestrator/base/followers.h \
+	orchestrator/base/foreign_json.c orchestrator/base/foreign_json.h \
+	orchestrator/base/ssh_hop.h \
 	orchestrator/base/grid.c orchestrator/base/grid.h \
 	orchestrator/base/jsonw.c orchestrator/base/jsonw.h \
 	orchestrator/base/ip_network.c orchestrator/base/ip_network.h \

@@ -18,7 +18,11 @@ static const char *value_of(const char *line, const char *name, size_t *size)
     *size = strcspn(at, "\r\n");
     while (*size > 0 && strchr(" \t", at[*size - 1]) != NULL)
         --*size;
-    return at;
+    /* People quote a URL as in a shell. In a password, quotes may be meant. */
+    bool is_quoted = strcmp(name, "url") == 0 && *size >= 2 && strchr("\"'", at[0]) != NULL &&
+                     at[*size - 1] == at[0];
+    *size -= is_quoted ? 2 : 0;
+    return at + is_quoted;
 }
 
 static const char *next_line(const char *line)

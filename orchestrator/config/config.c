@@ -131,6 +131,7 @@ static struct conf_ssh *copy_ssh(struct arena *arena, const struct conf_local *l
     for (uint32_t i = 0; i < local->ssh_count; i++)
         ssh[i] = (struct conf_ssh){.node = conf_arena_text(arena, local->ssh[i].node),
                                    .key_path = conf_arena_text(arena, local->ssh[i].key_path),
+                                   .jump = conf_arena_text(arena, local->ssh[i].jump),
                                    .known_hosts_path =
                                        conf_arena_text(arena, local->ssh[i].known_hosts_path)};
     return ssh;

@@ -31,11 +31,12 @@ struct conf_ssh { /* node "" is the default */
     const char *node;
     const char *key_path;
     const char *known_hosts_path;
+    const char *jump; /* "": none */
 };
 
 struct conf_push { /* where metrics are pushed */
     char name[48], url[1024], job[48], user[256];
-    char secret_path[1024], tls_ca[1024]; /* "" = none */
+    char secret_path[1024], tls_ca[1024], tenant[151]; /* "" = none */
     Ephor__PushKind kind;
     uint32_t interval_ms, timeout_ms, buffer_mib;
 };

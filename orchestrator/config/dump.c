@@ -314,6 +314,8 @@ static void print_row(const struct conf_row *row, struct buf *out)
     else
         buf_text(out, conf_type_text(row->type));
     print_range(row, out);
+    if ((row->flags & CONF_MATCH) != 0)
+        buf_text(out, ", or an array [ ] of terms");
     if (row->fallback != NULL)
         buf_format(out, "; default %s", row->fallback);
     else if ((row->flags & CONF_REQUIRED) != 0)

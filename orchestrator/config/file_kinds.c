@@ -10,6 +10,9 @@ const struct file_kind conf_file_ssh_key = {
     .size_max = FILE_SECRET_MAX,
     .how_to_make = "make one with: ssh-keygen -t ed25519 -N '' -f FILE"};
 
+const struct file_kind conf_file_ssh_certificate = {
+    .size_max = FILE_SECRET_MAX, .flags = FILE_OPTIONAL | FILE_MAY_BE_EMPTY | FILE_PLAIN};
+
 /* This suffices for the output of ssh-keyscan for 35,000 hosts. Nodes with a host_key need none. */
 const struct file_kind conf_file_known_hosts = {
     .size_max = 32 << 20,

@@ -43,6 +43,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/rules/resource_checks.c \
 	orchestrator/config/rules/rules.c orchestrator/config/rules/rules.h \
 	orchestrator/config/rules/rules_check.c \
+	orchestrator/config/rules/rules_match.c orchestrator/config/rules/rules_match.h \
 	orchestrator/config/rules/rules_steps.c orchestrator/config/rules/rules_steps.h \
 	orchestrator/config/rules/rules_recovery.c \
 	orchestrator/config/schema/check_rows.c \
@@ -68,7 +69,7 @@ libconf_a_SOURCES = \
 libconf_a_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS) $(LIBCONFIG_CFLAGS)
 
 # Linked by whatever links libconf.a.
-CONF_LIBS = libconf.a libchecks.a libmachine.a libproto.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) \
+CONF_LIBS = libconf.a libchecks.a libsys.a libmachine.a libproto.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) \
 	$(LIBCONFIG_LIBS) $(NETTLE_LIBS) -lm
 
 EXTRA_DIST += etc/samples orchestrator/config/schema/settings_page.py

@@ -152,7 +152,7 @@ ephorctl_SOURCES = \
 	orchestrator/ctl/setup/start.c orchestrator/ctl/setup/start.h \
 	orchestrator/ctl/setup/tie_breaker.c orchestrator/ctl/setup/tie_breaker.h \
 	orchestrator/ctl/setup/system.c orchestrator/ctl/setup/system.h
-ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(JANSSON_LIBS) \
+ephorctl_LDADD = libfailures.a libstatus.a libactions.a libconf.a libchecks.a libconsensus.a libraft.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) $(JANSSON_LIBS) \
 	$(PROTOBUF_C_LIBS) $(LIBCONFIG_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(SSL_LIBS) $(UV_LIBS) $(CURL_LIBS) $(MHD_LIBS) $(NETTLE_LIBS) $(SSH2_LIBS) $(CAPNG_LIBS) -lm
 

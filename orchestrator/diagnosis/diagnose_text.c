@@ -207,7 +207,11 @@ static void next_for_limit(const struct check_more *more, const char *where,
     char *aspect = strrchr(path, ' ');
     if (aspect != NULL && strcmp(aspect, " inodes") == 0)
         *aspect = '\0';
-    if (resource == RESOURCE_DISK && path[0] != '\0')
+    /* People paste the command, and whoever mounts a file system chooses its path. */
+    static const char harmless[] =
+        "/-_.+,:@0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    if (resource == RESOURCE_DISK && path[0] == '/' && path[strspn(path, harmless)] == '\0' &&
+        !text_starts_with(path, "/dev/"))
         diagnose_add(next,
                      "on %s, free some space: 'df -h', 'df -i' and 'du -xh %s | sort -h' show what "
                      "uses it",

@@ -1,5 +1,6 @@
 #include "orchestrator/discovery/json_list.h"
 
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 
 #include <string.h>
@@ -31,8 +32,8 @@ static int parse_elements(struct targets *targets, const char **at, const char *
         *at = skip_blanks(*at + !is_first);
         if (**at == ']')
             return err_set(e, ERR_PROTOCOL, "invalid JSON: remove the comma before ']'");
-        json_t *element = json_loadb(*at, (size_t)(end - *at),
-                                     JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES, &error);
+        json_t *element = foreign_json_read(
+            *at, (size_t)(end - *at), JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES, &error);
         if (element == NULL) {
             *at += error.position;
             return err_set(e, ERR_PROTOCOL, "invalid JSON: %s", error.text);

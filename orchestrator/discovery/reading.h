@@ -16,6 +16,7 @@ struct reading {
     size_t labels_max;         /* as in SourceQuestion */
     int64_t deadline_ms;
     struct targets targets;
+    bool is_partial; /* as in SourceAnswer */
     struct loop *loop;
     struct http_client *http; /* NULL until it is needed */
 };

@@ -1,6 +1,7 @@
-/* The requests of the sources that speak HTTP. Redirects are not followed, because they would carry
- * the credentials to another server. */
+/* The requests of the sources that speak HTTP. Redirects are followed only without credentials,
+ * because they could carry those to another server. */
 #include "orchestrator/base/file.h"
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/secret_file.h"
 #include "orchestrator/base/text.h"
@@ -9,7 +10,12 @@
 #include "orchestrator/discovery/reading.h"
 #include "orchestrator/sys/http/http_client.h"
 
-enum { CREDENTIAL_MAX = 2 * FILE_SECRET_MAX, ERROR_BODY_MAX = 64 << 10, CALLS_MAX = 16 };
+enum {
+    CREDENTIAL_MAX = 2 * FILE_SECRET_MAX,
+    ERROR_BODY_MAX = 64 << 10,
+    CALLS_MAX = 16,
+    REDIRECTS_MAX = 10
+};
 
 struct credentials {
     struct buf user, password, headers, cert, key;
@@ -85,7 +91,9 @@ static int read_credentials(const struct reading *reading, struct credentials *t
 static int fail_status(const struct http_answer *answer, struct errbuf *e)
 {
     char quote[READING_QUOTE_SIZE];
-    json_t *json = answer->body_size < ERROR_BODY_MAX ? json_loads(answer->body, 0, NULL) : NULL;
+    json_t *json = answer->body_size < ERROR_BODY_MAX
+                       ? foreign_json_read(answer->body, answer->body_size, 0, NULL)
+                       : NULL;
     const char *text = json != NULL ? json_member_text(json, "message") : answer->body;
     mask_sanitize(quote, sizeof(quote), text, text[0] == '<' ? 0 : strcspn(text, "\r\n"));
     json_decref(json);
@@ -103,6 +111,9 @@ static int judge(const struct exchange *x, const struct http_answer *answer)
         return err_set(x->e, answer->err, "cannot connect to its url: %s", err_text(answer->err));
     if (answer->err != ERR_OK)
         return err_set(x->e, answer->err, "%s", answer->text);
+    if (answer->final_url[0] != '\0' && !url_is_https(answer->final_url) &&
+        url_is_https(source_param(x->reading->source, "url", "")))
+        return err_set(x->e, ERR_DENIED, "it redirects from https to http");
     if (answer->status != 200)
         return fail_status(answer, x->e);
     if (answer->is_body_cut)
@@ -176,6 +187,9 @@ int reading_get_many(struct reading *reading, const char *urls, size_t wanted,
     x.err = read_credentials(reading, &credentials, e);
     if (x.err == ERR_OK)
         x.err = read_certificate(reading->source, &credentials, e);
+    bool may_follow = credentials.headers.size + credentials.cert.size + credentials.password.size +
+                          credentials.user.size ==
+                      0;
     buf_text(&credentials.headers, "Accept: application/json");
     x.request = (struct http_request){.cert = buf_string(&credentials.cert),
                                       .key = buf_string(&credentials.key),
@@ -186,6 +200,7 @@ int reading_get_many(struct reading *reading, const char *urls, size_t wanted,
                                       .headers = buf_string(&credentials.headers),
                                       .user = buf_string(&credentials.user),
                                       .password = buf_string(&credentials.password),
+                                      .redirects_max = may_follow ? REDIRECTS_MAX : 0,
                                       .wants_headers = true,
                                       .body_max = READING_SIZE_MAX};
     run_calls(&x);

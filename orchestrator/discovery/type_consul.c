@@ -1,6 +1,7 @@
 /* The instances of one service or all services in Consul, by blocking queries. It asks neither
  * for stale reads, which a restarted server answers with nothing, nor only for passing instances,
  * which would hide the sick ones. */
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/discovery/json_list.h"
 #include "orchestrator/discovery/types.h"
@@ -168,7 +169,7 @@ static int parse_catalog(struct reading *reading, const struct http_answer *answ
 {
     struct catalog *catalog = data;
     const char *tag = source_param(reading->source, "tag", NULL);
-    json_t *names = json_loadb(answer->body, answer->body_size, 0, NULL);
+    json_t *names = foreign_json_read(answer->body, answer->body_size, 0, NULL);
     int err = parse_headers(reading, answer, &catalog->index, e);
     for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
         const char *name = json_object_iter_key(at);

@@ -1,6 +1,7 @@
 /* Files with target groups. They are polled with stat, which unlike inotify also works on network
  * file systems and through symbolic links that are replaced. */
 #include "orchestrator/base/file.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/discovery/types.h"
 #include "orchestrator/sys/now.h"
 
@@ -99,6 +100,39 @@ static int read_files(struct reading *reading, const char *path, bool *has_yaml,
     return err;
 }
 
+static bool is_readable(const struct reading *reading, const char *path)
+{
+    struct reading trial = *reading;
+    struct errbuf e;
+    bool has_yaml = false;
+    targets_init(&trial.targets, reading->source, reading->labels_max);
+    int err = read_file(&trial, path, &has_yaml, &e);
+    targets_close(&trial.targets);
+    return err == ERR_OK;
+}
+
+/* One broken file must not hide new targets in the others. Returns false if there are no others. */
+static bool read_other_files(struct reading *reading, const char *path, const struct errbuf *flaw)
+{
+    glob_t found = {.gl_pathc = 0};
+    struct errbuf e;
+    bool has_yaml = false;
+    size_t count = 0;
+    targets_close(&reading->targets);
+    targets_init(&reading->targets, reading->source, reading->labels_max);
+    int err = find_files(path, &found, &e);
+    for (size_t i = 0; err == ERR_OK && i < found.gl_pathc; i++) {
+        if (!is_readable(reading, found.gl_pathv[i]))
+            continue;
+        err = read_file(reading, found.gl_pathv[i], &has_yaml, &e);
+        count++;
+    }
+    globfree(&found);
+    text_format(reading->targets.loss, sizeof(reading->targets.loss),
+                "nodes are only added, until this is corrected: %s", flaw->text);
+    return reading->is_partial = err == ERR_OK && count > 0;
+}
+
 /* The beginning of a YAML file is valid too, so after a change its writer always gets a pause. */
 int source_read_file(struct reading *reading, struct errbuf *e)
 {
@@ -117,5 +151,5 @@ int source_read_file(struct reading *reading, struct errbuf *e)
         targets_init(&reading->targets, reading->source, reading->labels_max);
         err = read_files(reading, path, &has_yaml, e);
     }
-    return err;
+    return err != ERR_OK && is_pattern(path) && read_other_files(reading, path, e) ? ERR_OK : err;
 }

@@ -1,6 +1,7 @@
 /* The EndpointSlices of services, or the nodes of a cluster. Each reading is a consistent list, in
  * pages. A watch could miss changes silently, and resourceVersion=0 could go back in time. */
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/discovery/json_list.h"
 #include "orchestrator/discovery/types.h"
@@ -230,7 +231,7 @@ int kubernetes_parse(struct targets *targets, const char *text, size_t size, str
     bool are_nodes = lists_nodes(targets->source);
     const char *kind = are_nodes ? "NodeList" : "EndpointSliceList";
     json_error_t error;
-    json_t *list = json_loadb(text, size, 0, &error);
+    json_t *list = foreign_json_read(text, size, 0, &error);
     if (list == NULL)
         return err_set(e, ERR_PROTOCOL, "invalid JSON: %s", error.text);
     const json_t *items = json_object_get(list, "items");

@@ -305,7 +305,7 @@ orchestrator/status/openapi.h: doc/openapi.yaml
 	  echo '    ;'; } > $@.tmp && mv $@.tmp $@
 
 # The status process on a stage: see tests/ctl/stage.h.
-STATUS_LIBS = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(ZLIB_LIBS) \
+STATUS_LIBS = libstatus.a libchecks.a libsys.a libmachine.a libproto.a libcore.a libbase.a $(IDN2_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) $(ZLIB_LIBS) \
 	$(UV_LIBS) $(CURL_LIBS) $(JOSE_LIBS) $(MHD_LIBS) $(SSL_LIBS) $(JANSSON_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS) $(SQLITE_LIBS)
 STAGE_SOURCES = tests/ctl/stage.c tests/ctl/stage.h tests/ctl/stage_cluster.c \
 	tests/ctl/stage_commands.c tests/ctl/stage_state.h tests/ctl/stage_policy.c \

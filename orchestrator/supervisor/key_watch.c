@@ -3,6 +3,8 @@
 #include "orchestrator/supervisor/supervisor.h"
 
 #include "orchestrator/base/log.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/file_kinds.h"
 #include "orchestrator/supervisor/file_stamp.h"
 #include "orchestrator/sys/now.h"
 
@@ -16,8 +18,12 @@ static uint64_t stamp_of(const struct conf_local *local)
     for (uint32_t i = 0; i < local->ssh_count; i++) {
         const struct conf_ssh *ssh = &local->ssh[i];
         /* Hundreds of nodes may have the same files, from a template. */
-        if (i == 0 || strcmp(ssh->key_path, ssh[-1].key_path) != 0)
-            stamp = file_stamp_add(stamp, ssh->key_path);
+        if (i == 0 || strcmp(ssh->key_path, ssh[-1].key_path) != 0) {
+            char certificate[PATH_MAX];
+            text_format(certificate, sizeof(certificate), "%s" SSH_CERTIFICATE_SUFFIX,
+                        ssh->key_path);
+            stamp = file_stamp_add(file_stamp_add(stamp, ssh->key_path), certificate);
+        }
         if (i == 0 || strcmp(ssh->known_hosts_path, ssh[-1].known_hosts_path) != 0)
             stamp = file_stamp_add(stamp, ssh->known_hosts_path);
     }

@@ -1,6 +1,8 @@
 #include "orchestrator/supervisor/secrets.h"
 
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
+#include "orchestrator/config/file_kinds.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,10 @@ static Ephor__SshIdentity *read_identity(const struct conf_ssh *const *from, siz
     PRE(id != NULL);
     ephor__ssh_identity__init(id);
     id->key = secrets_read_bytes("ssh.key", &conf_file_ssh_key, from[at]->key_path, total);
+    char certificate[PATH_MAX];
+    text_format(certificate, sizeof(certificate), "%s" SSH_CERTIFICATE_SUFFIX, from[at]->key_path);
+    id->certificate = secrets_read_bytes("ssh.key", &conf_file_ssh_certificate, certificate, total);
+    id->jump = (char *)(uintptr_t)from[at]->jump;
     const char *path = from[at]->known_hosts_path;
     for (uint32_t i = 0; i < at && id->known_hosts_of == 0; i++)
         if (strcmp(from[i]->known_hosts_path, path) == 0)
@@ -40,7 +46,7 @@ static void add_node(Ephor__SshIdentity *id, const char *node)
 static bool is_same(const struct conf_ssh *one, const struct conf_ssh *other)
 {
     return one->node[0] != '\0' && other->node[0] != '\0' &&
-           strcmp(one->key_path, other->key_path) == 0 &&
+           strcmp(one->key_path, other->key_path) == 0 && strcmp(one->jump, other->jump) == 0 &&
            strcmp(one->known_hosts_path, other->known_hosts_path) == 0;
 }
 
@@ -70,6 +76,7 @@ static void free_identities(Ephor__Setup *setup)
 {
     for (size_t i = 0; i < setup->n_ssh; i++) {
         secrets_wipe(&setup->ssh[i]->key);
+        free(setup->ssh[i]->certificate.data);
         free(setup->ssh[i]->known_hosts.data);
         free(setup->ssh[i]->nodes);
         free(setup->ssh[i]);
@@ -190,6 +197,7 @@ static void add_pushes(const struct conf *conf, Ephor__Setup *setup, size_t *tot
         to->kind = from->kind;
         to->url = borrow(from->url);
         to->job = borrow(from->job);
+        to->tenant = borrow(from->tenant);
         to->cluster = conf_policy(conf)->name;
         to->user = borrow(from->user);
         to->secret =

@@ -5,7 +5,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/callers.c orchestrator/sys/callers.h \
 	orchestrator/sys/id_token.c orchestrator/sys/id_token.h \
 	orchestrator/sys/link.c orchestrator/sys/link.h \
-	orchestrator/sys/now.c orchestrator/sys/now.h \
+	orchestrator/sys/now.c orchestrator/sys/now_processor.c orchestrator/sys/now.h \
 	orchestrator/sys/results.c orchestrator/sys/results.h \
 	orchestrator/sys/ticket.c orchestrator/sys/ticket.h \
 	orchestrator/sys/token.c orchestrator/sys/token.h \
@@ -64,6 +64,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/process/process_end.c orchestrator/sys/process/process_end.h \
 	orchestrator/sys/process/program.c orchestrator/sys/process/program.h \
 	orchestrator/sys/process/program_path.c orchestrator/sys/process/program_path.h \
+	orchestrator/sys/process/script_head.c orchestrator/sys/process/script_head.h \
 	orchestrator/sys/process/spawn.c orchestrator/sys/process/spawn.h \
 	orchestrator/sys/ssh/certificate_scan.c orchestrator/sys/ssh/certificate_scan.h \
 	orchestrator/sys/ssh/host_certificate.c orchestrator/sys/ssh/host_certificate.h \
@@ -73,6 +74,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/ssh/ssh_channels.c orchestrator/sys/ssh/ssh_channels.h \
 	orchestrator/sys/ssh/ssh_hello.c orchestrator/sys/ssh/ssh_hello.h \
 	orchestrator/sys/ssh/ssh_hosts.c orchestrator/sys/ssh/ssh_hosts.h \
+	orchestrator/sys/ssh/ssh_jump.c \
 	orchestrator/sys/ssh/ssh_key.c orchestrator/sys/ssh/ssh_key.h \
 	orchestrator/sys/ssh/ssh_memory.c orchestrator/sys/ssh/ssh_memory.h \
 	orchestrator/sys/ssh/ssh_session.h orchestrator/sys/ssh/ssh_wire.h \

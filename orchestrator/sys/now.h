@@ -9,6 +9,9 @@
 int64_t now_mono_ms(void);
 int64_t now_mono_us(void);
 
+/* The processor time of this thread. It does not pass while an overloaded machine runs others. */
+int64_t now_processor_us(void);
+
 /* Wall clock since the epoch: for people only. */
 int64_t now_wall_us(void);
 int64_t now_wall_ms(void);

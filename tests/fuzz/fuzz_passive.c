@@ -24,7 +24,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     charset_append_guessed(&text, (const char *)data, size);
     if (text.failed || charset_find_flaw(buf_string(&text), text.size) != NULL)
         abort();
-    if (passive_from_json(buf_string(&text), text.size, "n!c", NULL, &line, &e) == ERR_OK &&
+    if (passive_from_json(buf_string(&text), text.size,
+                          &(struct passive_query){.service = size % 2 == 0 ? "n!c" : NULL}, &line,
+                          &e) == ERR_OK &&
         line.state > 3)
         abort();
     struct external_command command;

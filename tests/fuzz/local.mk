@@ -16,6 +16,7 @@ FUZZ_TARGETS = \
 	fuzz_locale \
 	fuzz_login \
 	fuzz_mask \
+	fuzz_match \
 	fuzz_nagios \
 	fuzz_names \
 	fuzz_neighbour \
@@ -68,6 +69,7 @@ fuzz_listener_SOURCES = tests/fuzz/fuzz_listener.c orchestrator/ctl/setup/listen
 fuzz_locale_SOURCES = tests/fuzz/fuzz_locale.c $(FUZZ_MAIN)
 fuzz_login_SOURCES = tests/fuzz/fuzz_login.c $(FUZZ_MAIN)
 fuzz_mask_SOURCES = tests/fuzz/fuzz_mask.c $(FUZZ_MAIN)
+fuzz_match_SOURCES = tests/fuzz/fuzz_match.c $(FUZZ_MAIN)
 fuzz_nagios_SOURCES = tests/fuzz/fuzz_nagios.c $(IMPORT_NAGIOS) $(IMPORT_ICINGA) \
 	orchestrator/ctl/output/output.c $(FUZZ_MAIN)
 fuzz_names_SOURCES = tests/fuzz/fuzz_names.c $(FUZZ_MAIN)

@@ -8,6 +8,6 @@ LDADD = $(TEST_LINKER) libharness.a libsupervisor.a libchecker.a libquorum.a lib
 	libconf.a libetcd.a libdisk.a libconsensus.a libactions.a libholder.a libchecks.a libsys.a libmachine.a \
 	libproto.a libraft.a libpaxos.a libcore.a libbase.a \
 	$(CHECK_LIBS) $(CAPNG_LIBS) $(CURL_LIBS) $(IDN2_LIBS) $(JANSSON_LIBS) $(JOSE_LIBS) $(LIBCONFIG_LIBS) $(MHD_LIBS) \
-	$(NETTLE_LIBS) $(NGHTTP2_LIBS) $(PROTOBUF_C_LIBS) $(SQLITE_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(UV_LIBS) \
+	$(NETTLE_LIBS) $(NGHTTP2_LIBS) $(PCRE2_LIBS) $(PROTOBUF_C_LIBS) $(SQLITE_LIBS) $(SSH2_LIBS) $(SSL_LIBS) $(UV_LIBS) \
 	$(XXHASH_LIBS) $(YAML_LIBS) $(ZLIB_LIBS) -lresolv -lm
 EXTRA_DIST += tests/harness/leader.h

@@ -223,6 +223,8 @@ TEST(advice_follows_the_stated_resource)
 {
     struct diagnosis d = diagnose_result("/srv has no room", RESOURCE_DISK, 4);
     ck_assert_ptr_nonnull(strstr(d.next, "'du -xh /srv | sort -h'"));
+    d = diagnose_result("/a;b has no room", RESOURCE_DISK, 4);
+    ck_assert_ptr_null(strstr(d.next, "/a;b"));
     d = diagnose_result("/srv has no room", RESOURCE_DISK, 200);
     ck_assert_ptr_nonnull(strstr(d.next, "show which file system"));
     ck_assert_int_eq(diagnose_result("'9% full'", RESOURCE_NONE, 0).kind, DIAGNOSIS_WRONG);

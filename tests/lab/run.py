@@ -50,6 +50,7 @@ import holder  # noqa: E402,F401
 import isolation  # noqa: E402,F401
 import many_addresses  # noqa: E402,F401
 import many_eyes  # noqa: E402,F401
+import contracts  # noqa: E402,F401
 import cutover  # noqa: E402,F401
 import migration  # noqa: E402,F401
 import node_program  # noqa: E402,F401

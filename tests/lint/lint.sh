@@ -97,9 +97,9 @@ banned() { # DIR
     (cd "$1" && grep -nE '(^|[^A-Za-z0-9_>.])(strcpy|strcat|sprintf|strncpy|strtok|atoi|sscanf|gets|system|popen|alloca|rand|localtime|gmtime|ctime) *\(' \
         $(sources "$1") | grep -vE '^[^:]+:[0-9]+: *(\*|/\*|//)') | sed -E 's/^([^:]+:[0-9]+):(.*)/\1: banned function:\2/'
 }
-clocks() { # DIR: only sys/now.c and the log's prefix read a clock
+clocks() { # DIR: only sys/now*.c and the log's prefix read a clock
     (cd "$1" && grep -nE 'clock_gettime|gettimeofday|[^_a-z]time *\(NULL' $(sources "$1") |
-        grep -vE '^(orchestrator/sys/now.c|orchestrator/base/log.c|tests/|etc/)') | sed -E 's/^([^:]+:[0-9]+):(.*)/\1: clock:\2/'
+        grep -vE '^(orchestrator/sys/now(_processor)?.c|orchestrator/base/log.c|tests/|etc/)') | sed -E 's/^([^:]+:[0-9]+):(.*)/\1: clock:\2/'
 }
 lengths() { # DIR
     (cd "$1" && wc -l $(sources "$1")) | awk '$2 != "total" && $1 > ($2 ~ "^tests/" ? 900 : 600) {

@@ -33,7 +33,8 @@ skip() {
 # Development packages; apt adds what they depend on.
 packages=(libc6-dev libprotobuf-c-dev libuv1-dev libcurl4-openssl-dev libssh2-1-dev libssl-dev
     libmicrohttpd-dev libgnutls28-dev libjansson-dev libjose-dev libsqlite3-dev libcap-ng-dev libyaml-dev
-    libidn2-dev libnghttp2-dev libxxhash-dev libzstd-dev libconfig-dev libmnl-dev libnftnl-dev nettle-dev zlib1g-dev check
+    libidn2-dev libnghttp2-dev libpcre2-dev
+    libxxhash-dev libzstd-dev libconfig-dev libmnl-dev libnftnl-dev nettle-dev zlib1g-dev check
     libpq-dev libmariadb-dev libzookeeper-mt-dev)
 # Libraries alone: programs of that architecture that maintainer scripts would run are not needed.
 readonly wanted='^(lib|zlib)|dev$|^check$'

@@ -82,6 +82,7 @@ def list_parts(build: str) -> Parts:
             "icinga": [script(build, f"icinga_{name}", seconds, "ctl/test_icinga.py", name)
                        for name, seconds in (("same_states", 45), ("agent", 20))],
             "nagios": [script(build, "nagios_commands", 40, "nagios/test_commands.py"),
+                       script(build, "nagios_and_icinga_agree", 20, "ctl/test_same_results.py"),
                        script(build, "nagios_tools", 40, "nagios/test_tools.py")],
             "limits": [script(build, "limits", 120, "limits/test_limits.py"),
                        script(build, "limits_of_conf_d", 40, "limits/test_conf_d.py")],

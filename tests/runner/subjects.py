@@ -24,7 +24,8 @@ SUBJECTS = {
                       "machine/spent_tickets", "*_in_a_browser lab/isolation reverse_proxies"),
     "tokens": Subject("machine/access/ ctl/tokens/ quorum/members/tokens supervisor/token_watch status/api/get_tokens",
                       "revocation_in_a_cluster"),
-    "agents": Subject("actions/scripts/agent actions/scripts/order actions/scripts/check", "agent_*"),
+    "agents": Subject("actions/scripts/agent actions/scripts/order actions/scripts/check actions/channel",
+                      "agent_* lab/contracts"),
     "checks": Subject("checks/ checker/ sys/net/ actor/remote_check",
                       "protocols/* lab/distribution lab/elected lab/holder lab/policy bench-hosts"),
     "consensus": Subject("raft/ consensus/raft/ consensus/store/ consensus/engine consensus/reads consensus/roster "
@@ -79,7 +80,7 @@ SUBJECTS = {
     "roles": Subject("actions/node/ actions/scripts/role actions/scripts/order *role_lease actor/commands",
                      "warden agent_systemd lab/role_lease"),
     "setup": Subject("ctl/setup/ doc/tutorial etc/ansible/ etc/systemd/ debian/",
-                     "lab/first_steps lab/postgres_setup tutorial_* ansible_*"),
+                     "lab/first_steps lab/postgres_setup tutorial_* ansible_* first_day three_sites"),
     "shutdown": Subject("core/rules/shutdown etc/systemd/handover", "lab/shutdown"),
     "sites": Subject("*sites quorum/leader_handover", "lab/sites"),
     "views": Subject("status/ machine/notifications machine/label_downtimes machine/timeline",

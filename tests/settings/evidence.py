@@ -131,6 +131,7 @@ EFFECTS = [
     Effect("args", [MARK], MARK, "plugin", {"command": ["/bin/echo", "$ARG1$"], "args": ["first"]}),
     Effect("via", "ssh", "^ok ..: (?!ephor)", given={"command": shell("cat /proc/$$PPID/comm")}),
     in_policy("new_privileges", True, "new_privileges=1"),
+    in_policy("raw_sockets", "no", "raw_sockets=no"),
     Effect("resident", True, "stays=.+;", given={"command": ["@DIR@/resident"]}),
     *(effect for where in ({}, REMOTE) for effect in (
         Effect("timeout_state", "unknown", "^unknown .*60ms", given={**HANGING, **where}),
@@ -185,6 +186,7 @@ EFFECTS = [
     Effect("record", "MX", r"org\x00\x00\x0f"),
     Effect("packets", 2, "2 of 2"),
     *(Effect(setting, MARK, MARK) for setting in ("base", "service", "replica_set", "process")),
+    Effect("arguments", MARK, MARK),
     Effect("path", "/prefix", "GET /prefix/api"),
     Effect("topics", ["absent"], "no topic matches"),
     Effect("module", "absent", "absent.so"),

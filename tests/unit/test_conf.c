@@ -599,7 +599,7 @@ TEST(settings_are_also_taken_by_their_earlier_names)
 
 /* ---------------------------------------------------------------- dumps */
 
-/* A dump without its comments. */
+/* A dump without its comments, and without the line breaks that make room for them in an array. */
 static void strip(struct buf *dump)
 {
     char *to = dump->data;
@@ -609,8 +609,10 @@ static void strip(struct buf *dump)
         size_t size = comment != NULL && comment < from + line ? (size_t)(comment - from) : line;
         memmove(to, from, size);
         to += size;
-        *to++ = '\n';
+        bool goes_on = size > 0 && to[-1] == ',';
+        *to++ = goes_on ? ' ' : '\n';
         from += line + (from[line] == '\n');
+        from += goes_on ? strspn(from, " ") : 0;
     }
     *to = '\0';
 }

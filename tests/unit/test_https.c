@@ -147,6 +147,8 @@ TEST(certificate_age)
     check = check_of("https", strange_tls_port, "/");
     check.tls_verify = false; /* age is looked at even so */
     check.tls_warning_days = 14;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200"); /* It lasts only five days. */
+    check.tls_warning_days = 13;
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate", "expires in 4 days");
     check.http_status_min = 500;
     check.http_status_max = 599; /* the worse news wins */

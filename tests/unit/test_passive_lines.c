@@ -88,7 +88,8 @@ TEST(time_of_a_result)
 static void assert_json(const char *body, const char *service, const char *host, const char *wanted)
 {
     char seen[PASSIVE_OUTPUT_SIZE + 512];
-    int err = passive_from_json(body, strlen(body), service, host, &line, &e);
+    int err = passive_from_json(
+        body, strlen(body), &(struct passive_query){.service = service, .host = host}, &line, &e);
     snprintf(seen, sizeof(seen), "%s %s %d %s", line.node, line.name, line.state, line.output);
     ck_assert_str_eq(err == ERR_OK ? seen : e.text, wanted);
 }
@@ -197,4 +198,20 @@ TEST(several_at_once)
     ck_assert_int_eq(passive_next(&at, end, "", &line, &e), 1);
     ck_assert_str_eq(line.name, "d");
     ck_assert_int_eq(passive_next(&at, end, "", &line, &e), 0);
+}
+
+TEST(the_body_may_name_the_check_as_for_icinga)
+{
+    static const char refusal[] =
+        "the filter does not name one check: write host.name==\"HOST\" && "
+        "service.name==\"SERVICE\"";
+#define RESULT(naming) "{\"exit_status\": 1, \"plugin_output\": \"x\", " naming "}"
+    assert_json(RESULT("\"filter\": \"host.name==\\\"n\\\" && service.name == \\\"a&&b\\\"\""),
+                NULL, NULL, "n a&&b 1 x");
+    assert_json(RESULT("\"filter\": \"host.name==h\", \"filter_vars\": {\"h\": \"n\"}"), NULL, NULL,
+                "n host 2 x");
+    assert_json(RESULT("\"service\": \"n!c\""), NULL, NULL, "n c 1 x");
+    assert_json(RESULT("\"filter\": \"host.name==\\\"n\\\" || true\""), NULL, NULL, refusal);
+    assert_json(RESULT("\"filter\": \"host.name==\\\"n\\\"\", \"type\": \"Service\""), NULL, NULL,
+                refusal);
 }

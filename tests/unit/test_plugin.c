@@ -98,11 +98,12 @@ TEST(scripts_succeed_or_fail)
 TEST(what_cannot_start_is_unknown)
 {
     ASSERT_OBSERVED(run_with("missing.sh", NULL, NULL), UNKNOWN, "not-found", "missing.sh");
-    ASSERT_OBSERVED(run_with("no_interpreter.txt", NULL, NULL), UNKNOWN, "not-found", "No such");
+    ASSERT_OBSERVED(run_with("no_interpreter.txt", NULL, NULL), UNKNOWN, "not-found",
+                    "interpreter '/no/such/interpreter' is not installed");
     ASSERT_OBSERVED(run_with("not_executable.sh", NULL, NULL), UNKNOWN, "not-executable",
                     "Permission denied");
     ASSERT_OBSERVED(run_with("no_format.txt", NULL, NULL), UNKNOWN, "not-executable",
-                    "Exec format error");
+                    "byte order mark");
     const char *none[] = {NULL};
     ASSERT_OBSERVED(run(1000, EPHOR__STATE__STATE_CRITICAL, none), UNKNOWN, "unsupported", "0");
 }
@@ -149,7 +150,7 @@ TEST(binary_garbage_becomes_text)
     const char *perfdata = o->perfdata;
     struct perfdata_item item;
     int good = 0;
-    ASSERT_OBSERVED(o, WARNING, "", "B\xef\xbf\xbd\xef\xbf\xbd  [31mIN");
+    ASSERT_OBSERVED(o, WARNING, "", "B\xef\xbf\xbd\xef\xbf\xbd IN");
     ck_assert_ptr_null(strstr(o->output, "hidden"));
     while (perfdata_next(&perfdata, &item))
         good++;

@@ -42,7 +42,7 @@ static const struct {
     {"x=1 | y", "x=1 | y", ""},
     /* windows line ends, controls, bad bytes */
     {"OK\r\nmore\r\n", "OK\nmore", ""},
-    {"\033[31mRED", " [31mRED", ""},
+    {"\033[1;31mRED\033[m\033[2J", "RED [2J", ""},
     {"a\xff"
      "b | c=\xfe",
      "a\xef\xbf\xbd"

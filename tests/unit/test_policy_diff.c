@@ -295,7 +295,8 @@ TEST(test_all_settings_are_those_of_the_file)
         "port = 26; host = \"h\"",
         "\"/bin/ping\", \"$ADDRESS$\" ]",
         "\"/bin/true\" ]; timeout_state = \"unknown\"; exit_status = \"script\"; resident = true; "
-        "new_privileges = true; trend = \"60d\"; description = \"d\"; runbook = \"https://r\"",
+        "new_privileges = true; raw_sockets = \"no\"; trend = \"60d\"; description = \"d\"; "
+        "runbook = \"https://r\"",
         "\"eth0\"",
         "\"eth9\"; lease = \"9s\"",
         "vips = [ \"front\" ]",

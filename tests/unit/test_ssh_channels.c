@@ -153,7 +153,6 @@ static void start_sshd(void)
     fprintf(file,
             "ListenAddress 127.0.0.1:%u\nHostKey %s/host\nAuthorizedKeysFile %s/user.pub\n"
             "StrictModes no\nUsePAM no\nPidFile none\nPermitRootLogin yes\nMaxSessions 2\n"
-            "SetEnv shell=/bin/csh\n"
             "LogLevel ERROR\n",
             port, dir, dir);
     fclose(file);
@@ -320,19 +319,31 @@ static void on_program_end(void *data, const char *text)
     on_end(data, 0, text);
 }
 
-/* csh always has a variable "shell". It would run parts of a program as commands of its own. */
-TEST(a_login_shell_may_be_csh, .omit = !need_program("sshd", "openssh-server"))
+/* tests/actor/test_logins.py has real login shells. The second program exceeds a command. */
+TEST(a_program_arrives_as_it_is, .omit = !need_program("sshd", "openssh-server"))
 {
     static const struct channel_ops ops = {on_line, on_program_end};
-    static const char program[] = "# it's\nread -r one; read -r two\necho \"$0: $two $one\"\n";
+    static const char program[] = "# it's\nread -r one; read -r two\n"
+                                  "printf '%s\\n' \"$0: $two $one $#\"'!\\\\'\n";
+    static char padded[100000];
+    memset(padded, '\n', sizeof(padded) - sizeof(program));
+    memcpy(padded + sizeof(padded) - sizeof(program), program, sizeof(program));
     for (int i = 0; i < 2; i++) {
-        ck_assert_int_eq(ssh_takes_short_commands(ssh), i > 0);
-        struct channel *channel = channel_open(loop, ssh, "ephor-x-1", program, &ops, &runs[i]);
+        struct channel *channel =
+            channel_open(loop, ssh, "ephor-x-1", i == 0 ? program : padded, &ops, &runs[i]);
         ck_assert(channel_send(channel, "1") && channel_send(channel, "2"));
         while (!runs[i].is_ended)
             loop_run(loop);
-        ck_assert_str_eq(runs[i].output, "ephor-x-1: 2 1");
+        ck_assert_str_eq(runs[i].output, "ephor-x-1: 2 1 0!\\\\");
     }
+}
+
+TEST(the_gates_of_the_first_release_get_no_program_as_input)
+{
+    ck_assert(channel_fits_command(channel_order_program));
+    ck_assert(channel_fits_command(channel_ready_program));
+    ck_assert(channel_fits_command(channel_check_program));
+    ck_assert(!channel_fits_command(channel_lease_program));
 }
 
 SUITE(.setup = set_up, .teardown = tear_down, .timeout_s = DEADLINE_MS / 1000 + 10);

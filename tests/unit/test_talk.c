@@ -72,7 +72,7 @@ TEST(certificates)
     check.tls_verify = true;
     ASSERT_OBSERVED(observe_until_ok(&t, &check), OK, "", "connected to port");
     ck_assert_ptr_nonnull(strstr(t.seen.o.perfdata, " certificate="));
-    check.tls_warning_days = 14;
+    check.tls_warning_days = 13; /* The default would shrink with the lifetime. */
     ASSERT_OBSERVED(observe(&t, &check), WARNING, "certificate",
                     "the certificate of x expires in 9 days, on 20");
     check.tls_critical_days = 11;
@@ -102,7 +102,7 @@ TEST(the_stored_line_has_the_name_and_the_whole_date)
                                 cert,      "-key",     key,       "-www", NULL};
     pid_t pid = server_start(argv, log_path);
     ASSERT_OBSERVED(observe_until_ok(&t, &check), OK, "", "connected to port");
-    check.tls_warning_days = 14;
+    check.tls_warning_days = 13; /* The default would shrink with the lifetime. */
     const struct observation *o = observe(&t, &check);
     server_stop(pid);
     ASSERT_OBSERVED(o, WARNING, "certificate", "the certificate of a-very-long-name.in-");

@@ -132,6 +132,7 @@ static void build_metrics(struct conf *conf, struct conf_issues *issues)
         text_copy(push->name, sizeof(push->name), from->name);
         text_copy(push->url, sizeof(push->url), conf_setting_text(&group, "url"));
         text_copy(push->job, sizeof(push->job), conf_setting_text(&group, "job"));
+        text_copy(push->tenant, sizeof(push->tenant), conf_setting_text(&group, "tenant"));
         text_copy(push->user, sizeof(push->user), conf_setting_text(&group, "user"));
         copy_path(issues, &group, "secret_file", push->secret_path, sizeof(push->secret_path));
         copy_path(issues, &group, "tls_ca", push->tls_ca, sizeof(push->tls_ca));
@@ -168,6 +169,7 @@ static void add_ssh(struct conf *conf, const struct conf_scope *scope, const cha
     conf->local.ssh[conf->local.ssh_count++] =
         (struct conf_ssh){.node = node,
                           .key_path = conf_setting_path(scope, "key"),
+                          .jump = conf_setting_text(scope, "jump"),
                           .known_hosts_path = conf_setting_path(scope, "known_hosts")};
 }
 
@@ -181,6 +183,7 @@ static void build_ssh(struct conf *conf)
     CONF_EACH_NODE_AND_MODEL (node, &conf->doc) {
         struct conf_scope scope = conf_scope_ssh(&conf->doc, node);
         bool is_own = conf_value_child(scope.own, "key") != NULL ||
+                      conf_value_child(scope.own, "jump") != NULL ||
                       conf_value_child(scope.own, "known_hosts") != NULL;
         if (conf_node_transport(&conf->doc, node) != EPHOR__TRANSPORT__SSH ||
             (!is_own && has_default))

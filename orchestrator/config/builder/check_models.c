@@ -6,6 +6,7 @@
 #include "checks/kinds.h"
 #include "checks/params.h"
 #include "orchestrator/base/contract.h"
+#include "orchestrator/base/text.h"
 #include "orchestrator/config/groups/overrides.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/config/schema/format.h"
@@ -118,6 +119,24 @@ static void fill_check(struct conf_models *models, Ephor__Check *check,
     check->auto_observers = strcmp(conf_setting_text(&scope, "observers"), "auto") == 0;
 }
 
+/* A wrapper such as negate or env has the program among its arguments. */
+static bool has_raw_sockets(const struct conf_scope *scope, const struct conf_value *command)
+{
+    static const char known[] =
+        "check_ping check_icmp check_fping check_host check_dhcp ping ping4 "
+        "ping6 fping fping6 arping traceroute mtr";
+    if (!conf_setting_is(scope, "raw_sockets", "auto"))
+        return conf_setting_is(scope, "raw_sockets", "yes");
+    CONF_EACH_TEXT(word, command)
+    {
+        const char *slash = strrchr(word->text, '/');
+        const char *name = slash == NULL ? word->text : slash + 1;
+        if (name[0] != '\0' && strchr(name, ' ') == NULL && text_has_word(known, name))
+            return true;
+    }
+    return false;
+}
+
 static void fill_plugin(struct conf_models *models, Ephor__Check *check,
                         const struct conf_scope *scope)
 {
@@ -134,6 +153,10 @@ static void fill_plugin(struct conf_models *models, Ephor__Check *check,
     check->resident = !policy_is_remote_check(check) && conf_setting_bool(scope, "resident");
     check->new_privileges =
         !policy_is_remote_check(check) && conf_setting_bool(scope, "new_privileges");
+    if (!policy_is_remote_check(check) && !has_raw_sockets(scope, command)) {
+        check->params = take_array(models, 1);
+        check->params[check->n_params++] = conf_borrow("raw_sockets=no");
+    }
     check->argv = take_array(models, command->count);
     check->argv[check->n_argv++] = conf_borrow(program);
     CONF_EACH_TEXT(word, command)
@@ -172,6 +195,11 @@ static const char *list_text(struct arena *arena, const struct conf_row *row,
         CONF_EACH_ROW (part) {
             const char *name = conf_row_name(part, prefix);
             const struct conf_value *value = name == NULL ? NULL : conf_value_child(group, name);
+            if (value != NULL && (part->flags & CONF_MATCH) != 0) {
+                text = conf_arena_format(arena, "%s%s=%s\n", text, name,
+                                         conf_value_match(arena, part->type, value));
+                continue;
+            }
             if (value != NULL && value->kind == CONF_STRING)
                 text = conf_arena_format(arena, "%s%s=%s\n", text, name, value->text);
             else if (value != NULL && value->kind == CONF_INT)
@@ -193,6 +221,8 @@ const char *conf_param_text(struct arena *arena, const struct conf_row *row,
     const char *text = "";
     if (row->type == CONF_TYPE_LIST)
         return list_text(arena, row, value);
+    if ((row->flags & CONF_MATCH) != 0)
+        return conf_value_match(arena, row->type, value);
     if (row->type == CONF_TYPE_PATH)
         return conf_value_absolute(arena, value);
     if (value->kind == CONF_STRING && row->type != CONF_TYPE_DURATION)
@@ -238,13 +268,16 @@ static void fill_params(struct conf_models *models, struct conf_model *model,
         conf_arena_format(models->arena, "%s=%s", param->name, param->text);
 }
 
-static void fill_http(Ephor__Check *check, const struct conf_scope *scope)
+/* The other parameters are there already. */
+static void fill_http(struct arena *arena, Ephor__Check *check, const struct conf_scope *scope)
 {
+    const char *status = conf_value_match(arena, CONF_TYPE_STATUS, conf_setting(scope, "status"));
     check->url = conf_borrow(conf_setting_text(scope, "url"));
     check->http_host = conf_borrow(conf_setting_text(scope, "vhost"));
-    conf_format_status(conf_setting_text(scope, "status"), &check->http_status_min,
-                       &check->http_status_max);
-    check->http_body = conf_borrow(conf_setting_text(scope, "body"));
+    if (!conf_format_status(status, &check->http_status_min, &check->http_status_max))
+        check->params[check->n_params++] = conf_arena_format(arena, "status=%s", status);
+    check->http_body =
+        conf_borrow(conf_value_match(arena, CONF_TYPE_TEXT, conf_setting(scope, "body")));
     fill_tls(check, scope);
     check->keepalive = conf_setting_bool(scope, "keepalive");
     check->secret_file = conf_borrow(conf_setting_path(scope, "secret_file"));
@@ -275,8 +308,8 @@ static void fill_model(struct conf_models *models, struct conf_model *model,
         fill_params(models, model, scope);
         break;
     case EPHOR__CHECK_KIND__HTTP:
-        fill_http(check, scope);
         fill_params(models, model, scope);
+        fill_http(models->arena, check, scope);
         break;
     case EPHOR__CHECK_KIND__PASSIVE:
         fill_passive(check, scope);

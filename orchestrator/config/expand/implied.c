@@ -66,13 +66,23 @@ static const char *find_host(const struct conf_doc *doc, const struct conf_value
                : NULL;
 }
 
+static bool wants_redirect(const struct conf_value *status)
+{
+    CONF_EACH_TEXT(term, status)
+    if (wants_redirect(term))
+        return true;
+    return status != NULL && status->kind == CONF_STRING &&
+           (status->text[0] == '3' || strstr(status->text, ",3") != NULL ||
+            strstr(status->text, " 3") != NULL);
+}
+
 /* A visitor follows redirects, unless the redirect is what the check is about. */
 static void follow_redirects(const struct conf_doc *doc, struct conf_value *check)
 {
     const struct conf_scope scope = conf_scope_of(doc, "checks.*", check);
     if (strcmp(text_of(check, "type"), "http") == 0 &&
         conf_value_child(check, "redirects") == NULL &&
-        conf_setting_text(&scope, "status")[0] != '3')
+        !wants_redirect(conf_setting(&scope, "status")))
         add(doc, check, CONF_INT, "redirects")->number = REDIRECTS;
 }
 

@@ -58,6 +58,7 @@ static void check_model(struct conf_issues *issues, const struct conf_doc *doc,
     refuse(issues, model, "alias", "all of them would have the same one");
     refuse(issues, model, "fence", "a device has to know which machine it switches off");
     refuse(issues, conf_value_child(model, "ssh"), "key", "they use that of the group ssh");
+    refuse(issues, conf_value_child(model, "ssh"), "jump", "they use that of the group ssh");
     refuse(issues, conf_value_child(model, "ssh"), "known_hosts", "they use that of the group ssh");
     if (conf_node_transport(doc, model) == EPHOR__TRANSPORT__LOCAL)
         refuse(issues, model, "transport", "use \"ssh\" or \"none\"");

@@ -7,6 +7,7 @@
 #include "orchestrator/config/config.h"
 #include "orchestrator/config/expand/macro.h"
 #include "orchestrator/config/groups/overrides.h"
+#include "orchestrator/config/rules/rules_match.h"
 #include "orchestrator/config/rules/rules_steps.h"
 #include "orchestrator/config/schema/format.h"
 #include "orchestrator/machine/policy/policy_message.h"
@@ -377,6 +378,7 @@ static void check_check(struct check_rules *rules, struct conf_value *check)
     if (conf_check_is_remote_check(&settings))
         check_remote_check(rules, check, scope);
     check_agree(rules, check);
+    conf_rules_match(rules->issues, &settings);
     conf_rules_overrides(rules->issues, rules->doc, check);
     if (scope >= 0)
         check_macros(rules, check, (Ephor__Scope)scope);

@@ -182,7 +182,7 @@ static const struct rule {
     {"http", TRUST " tls_cert tls_key http2", .when = is_plain_http,
      .why = "without TLS; use a URL with https://, or set redirects to reach one"},
     {NULL, "args", .when = omits_args, .why = "without a macro; insert it with $ARG1$"},
-    {"plugin", "new_privileges", .when = conf_check_is_remote_check,
+    {"plugin", "new_privileges raw_sockets", .when = conf_check_is_remote_check,
      .why = "with via = \"ssh\", where the node decides about privileges; remove it"},
 
     {"dns ntp snmp", TRUST " tls_name", .why = "because this type has no TLS; remove it"},

@@ -118,6 +118,11 @@ const struct conf_row conf_check_rows[] = {
          .fallback = "false",
          .help = "If true, the program may gain privileges through sudo, setuid programs and "
                  "file capabilities. This requires that ephord is started as root."),
+    CHOICE("checks.*.raw_sockets", "yes|no|auto", .only = "plugin", .flags = CONF_IN_DEFAULTS,
+           .fallback = "\"yes\"",
+           .help =
+               "Whether the program has CAP_NET_RAW, with which it can ping, but also read all "
+               "network traffic. \"auto\": only known programs that need it, such as check_icmp."),
     DURATION("checks.*.fresh", 0, 49LL * DAY, .only = "passive", .flags = CONF_IN_DEFAULTS,
              .fallback = "\"10m\"", .help = "How long a result is valid. 0s: until the next one."),
     CHOICE("checks.*.stale_state", "unknown|warning|critical", .only = "passive",
@@ -140,13 +145,15 @@ const struct conf_row conf_check_rows[] = {
          .flags = CONF_PARAM | CONF_HAS_MACROS | CONF_NO_EMPTY,
          .help = "Query to send: a name (dns), PromQL (prometheus) or SQL. Required for dns and "
                  "prometheus."),
-    CHOICE("checks.*.record", "A|AAAA|CNAME|MX|NS|PTR|SOA|SRV|TXT", .only = "", .flags = CONF_PARAM,
-           .fallback = "\"A\"", .help = "Type of the requested records."),
+    CHOICE("checks.*.record", "A|AAAA|CAA|CNAME|MX|NS|PTR|SOA|SRV|TXT", .only = "",
+           .flags = CONF_PARAM, .fallback = "\"A\"", .help = "Type of the requested records."),
     INT("checks.*.packets", 1, 20, .only = "icmp", .flags = CONF_PARAM, .fallback = "3",
         .help = "Number of pings, sent at intervals of 0.1 seconds."),
-    TEXT("checks.*.expect", TEXT, TEXT_MAX, .only = "http", .flags = CONF_PARAM, .fallback = "\"\"",
+    TEXT("checks.*.expect", TEXT, TEXT_MAX, .only = "http", .flags = CONF_PARAM | CONF_MATCH,
+         .fallback = "\"\"",
          .help = "Text that the response must contain, or the required value (dns, SQL, http "
-                 "with json). \"\": any response is accepted, and a connection is enough."),
+                 "with json). Only dns and http take terms. \"\": any response is accepted, and a "
+                 "connection is enough."),
     TEXT("checks.*.base", TEXT, TEXT_MAX, .only = "", .flags = CONF_PARAM | CONF_HAS_MACROS,
          .fallback = "\"\"",
          .help = "Entry that must exist, such as \"dc=example,dc=org\". \"\": the root entry of "
@@ -180,9 +187,10 @@ const struct conf_row conf_check_rows[] = {
          .help = "URL to request, http or https. Required."),
     TEXT("checks.*.vhost", TEXT, HOST_MAX + 6, .only = "http", .flags = CONF_HAS_MACROS,
          .fallback = "\"\"", .help = "Host header. \"\": the host in the URL."),
-    TEXT("checks.*.status", STATUS, 7, .only = "http", .flags = CONF_IN_DEFAULTS,
-         .fallback = "\"200-399\"", .help = "Accepted status, or range of them."),
-    TEXT("checks.*.body", TEXT, TEXT_MAX, .only = "http", .fallback = "\"\"",
+    TEXT("checks.*.status", STATUS, 127, .only = "http", .flags = CONF_IN_DEFAULTS | CONF_MATCH,
+         .fallback = "\"200-399\"",
+         .help = "Accepted statuses and ranges of them, such as \"200,401\"."),
+    TEXT("checks.*.body", TEXT, TEXT_MAX, .only = "http", .flags = CONF_MATCH, .fallback = "\"\"",
          .help = "Text that the body must contain within its first 4 MiB. \"\": any body is "
                  "accepted."),
     BOOL("checks.*.tls_verify", .only = TLS_TYPES, .flags = CONF_IN_DEFAULTS, .fallback = "true",
@@ -196,9 +204,13 @@ const struct conf_row conf_check_rows[] = {
     TEXT("checks.*.tls_key", PATH, 1023, .only = "http|module", .flags = CONF_PARAM | CONF_NO_EMPTY,
          .help = "Private key of the client certificate, without a passphrase, mode 0600."),
     INT("checks.*.tls_warning_days", 0, 3650, .only = TLS_TYPES, .flags = CONF_IN_DEFAULTS,
-        .fallback = "14", .help = "A certificate that expires in fewer days is WARNING. 0: never."),
+        .fallback = "14",
+        .help = "A certificate that expires in fewer days is WARNING. The default is at most a "
+                "sixth of its lifetime. 0: never."),
     INT("checks.*.tls_critical_days", 0, 3650, .only = TLS_TYPES, .flags = CONF_IN_DEFAULTS,
-        .fallback = "3", .help = "A certificate that expires in fewer days is CRITICAL."),
+        .fallback = "3",
+        .help = "A certificate that expires in fewer days is CRITICAL. The default is at most a "
+                "twentieth of its lifetime."),
     TEXT("checks.*.module", NAME, 47, .only = "module",
          .help = "Name of the shared object in local.modules_dir that implements the check, "
                  "without .so. Required."),
@@ -220,6 +232,9 @@ const struct conf_row conf_check_rows[] = {
     TEXT("checks.*.process", TEXT, PROCESS_MAX, .only = "process", .flags = CONF_NO_EMPTY,
          .help = "Name of the processes to count, as printed by ps -e: up to 15 bytes. Required. "
                  "Without warning and critical, at least one must run."),
+    TEXT("checks.*.arguments", TEXT, TEXT_MAX, .only = "process", .flags = CONF_PARAM | CONF_MATCH,
+         .fallback = "\"\"",
+         .help = "Only processes count whose command line contains this text. \"\": all count."),
     TEXT("checks.*.file", TEXT, 1023, .only = "file",
          .help = "Path of the file on the node. Required."),
     CHOICE("checks.*.missing", "ok|warning|critical|unknown", .only = "file", .flags = CONF_PARAM,
@@ -234,7 +249,7 @@ const struct conf_row conf_check_rows[] = {
     BOOL("checks.*.http2", .only = "http", .flags = CONF_PARAM, .fallback = "false",
          .help = "If true, HTTP/2 is used where the server supports it."),
     TEXT("checks.*.json", TEXT, 1023, .only = "http", .flags = CONF_PARAM, .fallback = "\"\"",
-         .help = "Path of a value in a JSON response, such as \"nodes.0.role\". The value must "
+         .help = "Path of a value in a JSON response, such as \"nodes[0].role\". The value must "
                  "exist, and is compared with expect, warning and critical."),
     {.path = "checks.*.steps",
      .type = CONF_TYPE_LIST,
@@ -251,9 +266,9 @@ const struct conf_row conf_check_rows[] = {
     TEXT("checks.*.steps[].send", TEXT, TEXT_MAX, .flags = IN_STEP, .help = "Body of the request."),
     INT("checks.*.steps[].redirects", 0, 20, .flags = IN_STEP,
         .help = "Maximum number of redirects to follow; none if not set."),
-    TEXT("checks.*.steps[].status", STATUS, 7, .flags = IN_STEP,
-         .help = "Accepted status, or range of them; 200-399 if not set."),
-    TEXT("checks.*.steps[].body", TEXT, TEXT_MAX, .flags = IN_STEP,
+    TEXT("checks.*.steps[].status", STATUS, 127, .flags = IN_STEP | CONF_MATCH,
+         .help = "Accepted statuses and ranges of them; 200-399 if not set."),
+    TEXT("checks.*.steps[].body", TEXT, TEXT_MAX, .flags = IN_STEP | CONF_MATCH,
          .help = "Text that the body must contain."),
     ARRAY("checks.*.steps[].store", TEXT, HTTP_STORES_MAX, .flags = IN_STEP,
           .help = "Values of the response, such as \"token=json:access_token\". Later requests "
@@ -271,8 +286,8 @@ const struct conf_row conf_check_rows[] = {
     ARRAY("checks.*.logout[].headers", TEXT, 32, .flags = IN_STEP, .help = "Additional headers."),
     TEXT("checks.*.logout[].send", TEXT, TEXT_MAX, .flags = IN_STEP,
          .help = "Body of the request."),
-    TEXT("checks.*.logout[].status", STATUS, 7, .flags = IN_STEP,
-         .help = "Accepted status, or range of them; 200-399 if not set."),
+    TEXT("checks.*.logout[].status", STATUS, 127, .flags = IN_STEP | CONF_MATCH,
+         .help = "Accepted statuses and ranges of them; 200-399 if not set."),
     BOOL("checks.*.proxy", .only = "http", .flags = CONF_PARAM, .fallback = "false",
          .help = "If true, requests use the proxy in the environment of ephord. If that fails, the "
                  "check is UNKNOWN."),

@@ -15,12 +15,17 @@ const struct conf_row conf_cluster_rows[] = {
     INT("ssh.port", 1, 65535, .fallback = "22", .help = "Port of the SSH server."),
     TEXT("ssh.key", PATH, 1023, .flags = CONF_NO_EMPTY | CONF_NOT_IN_SOURCE,
          .fallback = "\"" EPHOR_SYSCONFDIR "/ssh_key\"",
-         .help = "Private key without a passphrase, mode 0600."),
+         .help = "Private key without a passphrase, mode 0600. If there is a file with the same "
+                 "name and -cert.pub, that user certificate is tried first."),
     TEXT("ssh.known_hosts", PATH, 1023, .flags = CONF_NO_EMPTY | CONF_NOT_IN_SOURCE,
          .fallback = "\"" EPHOR_SYSCONFDIR "/known_hosts\"",
          .help = "Host keys of the nodes, in the format of ssh-keyscan(1). Patterns and @revoked "
                  "work as in ssh(1). A node without a listed key needs a certificate of a "
                  "@cert-authority."),
+    TEXT("ssh.jump", JUMP, 330, .flags = CONF_NOT_IN_SOURCE, .fallback = "\"\"",
+         .help =
+             "Jump host through which nodes are reached, as \"USER@HOST:PORT\" or a part of that. "
+             "It has to accept ssh.key, and to be in ssh.known_hosts. \"\": none."),
     DURATION("ssh.connect_timeout", 100 * MS, MINUTE, .fallback = "\"3s\"",
              .help = "Time limit for connection, handshake and authentication together."),
 

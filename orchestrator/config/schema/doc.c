@@ -1,6 +1,7 @@
 /* The merged files, and how the value of a setting is found. */
 #include "orchestrator/config/schema/doc.h"
 
+#include "checks/match.h"
 #include "orchestrator/base/contract.h"
 
 #include <string.h>
@@ -88,6 +89,20 @@ const char *conf_value_absolute(struct arena *arena, const struct conf_value *va
     const char *directory = value->file->directory;
     return conf_arena_format(arena, "%s%s%s", directory, strcmp(directory, "/") == 0 ? "" : "/",
                              value->text);
+}
+
+const char *conf_value_match(struct arena *arena, enum conf_type type,
+                             const struct conf_value *value)
+{
+    char list[MATCH_TERM_SIZE];
+    const char *text = "";
+    if (value->kind == CONF_STRING && type == CONF_TYPE_STATUS)
+        return conf_arena_text(arena, match_split(value->text, list, sizeof(list)));
+    if (value->kind == CONF_STRING)
+        return value->text;
+    CONF_EACH_TEXT(term, value)
+    text = conf_arena_format(arena, "%s" MATCH_TERM "%s", text, term->text);
+    return text;
 }
 
 const char *conf_setting_path(const struct conf_scope *scope, const char *name)

@@ -64,4 +64,8 @@ struct conf_value *conf_next_text(struct conf_value *child);
     for (struct conf_value * (child) = conf_next_text((value) == NULL ? NULL : (value)->first); \
          (child) != NULL; (child) = conf_next_text((child)->next))
 
+/* Returns a setting with CONF_MATCH as checks/match.h reads it. */
+const char *conf_value_match(struct arena *arena, enum conf_type type,
+                             const struct conf_value *value);
+
 #endif

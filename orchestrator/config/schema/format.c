@@ -2,9 +2,11 @@
  * nodes and in names of files. */
 #include "orchestrator/config/schema/format.h"
 
+#include "checks/match.h"
 #include "checks/range.h"
 #include "orchestrator/base/availability.h"
 #include "orchestrator/base/ip_network.h"
+#include "orchestrator/base/ssh_hop.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/expand/labels.h"
 #include "orchestrator/machine/hours.h"
@@ -111,6 +113,19 @@ bool conf_format_status(const char *text, uint32_t *min, uint32_t *max)
     *min = (uint32_t)from;
     *max = (uint32_t)to;
     return true;
+}
+
+static bool is_status_list(const char *text)
+{
+    char list[CONF_QUOTE_SIZE * 4], one[16];
+    struct match_term term;
+    uint32_t min, max, count = 0;
+    const char *wanted = match_split(text, list, sizeof(list));
+    for (const char *at = wanted; match_next(wanted, &at, &term); count++)
+        if (!text_format(one, sizeof(one), "%.*s", (int)term.size, term.text) ||
+            !conf_format_status(one, &min, &max))
+            return false;
+    return count > 0 && count <= MATCH_TERMS_MAX;
 }
 
 static const char *address_flaw(const char *text)
@@ -254,9 +269,18 @@ static const char *link_flaw(const char *text)
     return "is not a URL that begins with https:// or http://; write a blank as %20";
 }
 
+static const char *jump_flaw(const char *text)
+{
+    struct ssh_hop hop;
+    bool is_valid = text[0] == '\0' || (strpbrk(text, ", ") == NULL && ssh_hop_parse(text, &hop) &&
+                                        host_flaw(hop.host) == NULL);
+    return is_valid ? NULL
+                    : "is not one jump host, such as \"gate.example\" or \"ops@192.0.2.1:2222\"";
+}
+
 const char *conf_format_flaw(enum conf_type type, const char *text)
 {
-    uint32_t from, to;
+    uint32_t from;
     struct range range;
     struct ip_network network;
     int64_t port;
@@ -287,6 +311,8 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return listen_flaw(text);
     if (type == CONF_TYPE_HOST)
         return host_flaw(text);
+    if (type == CONF_TYPE_JUMP)
+        return jump_flaw(text);
     if (type == CONF_TYPE_NAME && !text_is_name(text))
         return "is not a name: at most 47 letters, digits, '-' and '_', the first a letter";
     if (type == CONF_TYPE_DOTTED_NAME && !text_is_dotted_name(text))
@@ -301,7 +327,7 @@ const char *conf_format_flaw(enum conf_type type, const char *text)
         return "is not a range such as \"10\", \"5:20\", \"~:0\" or \"@10:20\"";
     if (type == CONF_TYPE_PERCENT && !availability_parse_target(text, &from))
         return "is not a percentage such as \"99.9%\": above 0, up to 100, at most four decimals";
-    if (type == CONF_TYPE_STATUS && !conf_format_status(text, &from, &to))
+    if (type == CONF_TYPE_STATUS && !is_status_list(text))
         return "is not a status or range such as \"200\" or \"200-399\", within 100-599";
     char normal[HOURS_TEXT_SIZE];
     if (type == CONF_TYPE_HOURS && !hours_read(hours_normalize(text, normal), &hours))

@@ -196,6 +196,7 @@ const char *conf_type_text(enum conf_type type)
         [CONF_TYPE_VANTAGE] = "\"auto\", \"all\", a number or an array [ ] of names",
         [CONF_TYPE_OBSERVERS] = "\"none\", \"auto\", \"all\" or a number",
         [CONF_TYPE_LEASE] = "\"keep\" or a duration such as \"10s\"",
+        [CONF_TYPE_JUMP] = "a jump host such as \"ops@gate.example:22\"",
         [CONF_TYPE_STATUS] = "a status or range such as \"200-399\"",
         [CONF_TYPE_RANGE] = "a range such as \"10\" or \"5:20\"",
         [CONF_TYPE_PERCENT] = "a percentage such as \"99.9%\"",

@@ -29,7 +29,8 @@ enum conf_type {
     CONF_TYPE_PORT,      /* of TCP, as an element of an array */
     CONF_TYPE_NETWORK,   /* an IP address, perhaps with a prefix length */
     CONF_TYPE_HOST_KEY,  /* of SSH: type and base64 */
-    CONF_TYPE_STATUS,    /* "200" or "200-399" */
+    CONF_TYPE_JUMP,      /* [USER@]HOST[:PORT], or "" */
+    CONF_TYPE_STATUS,    /* "200", "200-399" or "200,401" */
     CONF_TYPE_RANGE,     /* of the plugin interface: "10", "5:20", "@10:20" */
     CONF_TYPE_PERCENT,   /* "99.9%" */
     CONF_TYPE_SHARE,     /* a whole number, or "80%": see SHARE_BASE */
@@ -56,6 +57,7 @@ enum {
     CONF_NO_EMPTY = 8,    /* text that must not be "" */
     CONF_FOR_OTHERS = 16, /* what it says goes into other settings; the dump has it there */
     CONF_PARAM = 32,      /* of a check: its kind gets it as "name=value" */
+    CONF_MATCH = 64,      /* a text that may also be an array of terms, see checks/match.h */
     CONF_NOT_IN_SOURCE =
         1024, /* It is local, or the source of the policy has its effect instead. */
 };

@@ -2,6 +2,7 @@
  * values mean to each other is in rules.c. */
 #include "orchestrator/config/schema/validate.h"
 
+#include "checks/match.h"
 #include "orchestrator/base/charset.h"
 #include "orchestrator/base/dns_name.h"
 #include "orchestrator/base/text.h"
@@ -228,6 +229,37 @@ static void check_array(struct conf_issues *issues, const struct conf_row *row,
         check_scalar(issues, row, element, child);
 }
 
+static void check_term(struct conf_issues *issues, const struct conf_row *row,
+                       struct conf_value *value)
+{
+    static const struct conf_row any_term = {.type = CONF_TYPE_ARRAY};
+    char quote[CONF_QUOTE_SIZE];
+    struct errbuf e;
+    uint32_t min, max;
+    make_text(issues, row->type, value);
+    check_scalar(issues, &any_term, CONF_TYPE_TEXT, value);
+    if (value->is_bad)
+        return;
+    struct match_term term = match_read_term(value->text);
+    conf_text_quote(value->text, quote);
+    if (strchr(value->text, '\n') != NULL)
+        conf_issue(issues, value, NULL, "'%s' has a line break; write a pattern with \\\\n", quote);
+    else if (match_verify_term(&term, &e) != ERR_OK)
+        conf_issue(issues, value, NULL, "'%s' %s", quote, e.text);
+    else if (row->type == CONF_TYPE_STATUS && !term.is_pattern &&
+             !conf_format_status(term.text, &min, &max))
+        conf_issue(issues, value, NULL, "'%s' is not one status or range within 100-599", quote);
+}
+
+static void check_terms(struct conf_issues *issues, const struct conf_row *row,
+                        struct conf_value *value)
+{
+    static const struct conf_row counts = {.min = 1, .max = MATCH_TERMS_MAX};
+    if (check_count(issues, &counts, value))
+        for (struct conf_value *child = value->first; child != NULL; child = child->next)
+            check_term(issues, row, child);
+}
+
 static void check_list(const struct walk *walk, const struct conf_row *row,
                        struct conf_value *value)
 {
@@ -314,6 +346,8 @@ static void check_in(const struct walk *walk, const struct conf_row *row, struct
         check_action(walk, row, value);
     } else if (row->type == CONF_TYPE_VANTAGE && conf_value_is_sequence(value)) {
         check_array(walk->issues, row, CONF_TYPE_NAME, value);
+    } else if ((row->flags & CONF_MATCH) != 0 && conf_value_is_sequence(value)) {
+        check_terms(walk->issues, row, value);
     } else if (row->type == CONF_TYPE_ARRAY) {
         check_array(walk->issues, row, row->element, value);
     } else {

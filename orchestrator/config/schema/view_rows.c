@@ -18,7 +18,7 @@ const struct conf_row conf_view_rows[] = {
                  "the network. If not set, they need a token with the role operate."),
     TEXT("http.tokens_file", PATH, 255, .flags = CONF_NO_EMPTY,
          .help = "File with hashes of access tokens, written by ephorctl token. If not set, "
-                 "no token is accepted."),
+                 "only the tokens of other controllers are accepted."),
     CHOICE("http.read", "open|token", .fallback = "\"open\"",
            .help = "Who may read over the network: every client that can reach the port, or "
                    "clients with a token or a login."),
@@ -139,6 +139,8 @@ const struct conf_row conf_view_rows[] = {
                  "token."),
     TEXT("push.*.secret_file", PATH, 1023, .flags = CONF_NO_EMPTY,
          .help = "File whose first line is the password or token, mode 0600."),
+    TEXT("push.*.tenant", WORD, 150, .flags = CONF_NO_EMPTY,
+         .help = "Value of the header X-Scope-OrgID, which Mimir and Cortex require by default."),
     TEXT("push.*.tls_ca", PATH, 1023, .flags = CONF_NO_EMPTY,
          .help = "File of trusted CA certificates, which must be readable by the status process. "
                  "The default is those of the system."),

@@ -32,6 +32,7 @@ static void describe_login(const struct conf_local *local, const Ephor__Node *no
     for (const struct conf_ssh *ssh = local->ssh; ssh < local->ssh + local->ssh_count; ssh++) {
         if (ssh->node[0] == '\0' ? login->key_path == NULL : strcmp(ssh->node, node->name) == 0) {
             login->key_path = ssh->key_path;
+            login->jump = ssh->jump;
             login->known_hosts_path = ssh->known_hosts_path;
         }
     }

@@ -1,4 +1,5 @@
 /* Collects the objects in answers of Icinga 2's API, and rejects errors and incomplete answers. */
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/nagios/icinga.h"
 
@@ -99,9 +100,8 @@ static int parse_answer(struct icinga *icinga, const char **at, const char *end,
         return err_set(e, ERR_PROTOCOL,
                        "expected an answer of Icinga's API, {\"results\": ...}; its configuration "
                        "files cannot be imported, so name the API: https://HOST:5665");
-    json_t *answer =
-        json_loadb(*at, (size_t)(end - *at),
-                   JSON_DISABLE_EOF_CHECK | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, &error);
+    json_t *answer = foreign_json_read(*at, (size_t)(end - *at),
+                                       JSON_DISABLE_EOF_CHECK | JSON_DECODE_INT_AS_REAL, &error);
     if (answer == NULL) {
         *at += error.position;
         return err_set(e, ERR_PROTOCOL, "invalid JSON: %s; save the answer again", error.text);

@@ -30,6 +30,7 @@ static bool find_login(const struct conf_doc *doc, const char *address, struct l
         login->port = (uint16_t)conf_setting_u32(&ssh, "port");
         login->uses_sudo = conf_setting_bool(&ssh, "sudo");
         login->key_path = conf_setting_path(&ssh, "key");
+        login->jump = conf_setting_text(&ssh, "jump");
         login->known_hosts_path = conf_setting_path(&ssh, "known_hosts");
         count++;
     }

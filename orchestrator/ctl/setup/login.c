@@ -140,7 +140,13 @@ static void try_login(struct attempt *attempt, const struct buf *key, const stru
 {
     static const struct ssh_ops ops = {on_ready, on_close};
     const struct login *login = attempt->login;
+    char path[PATH_MAX];
+    struct buf certificate;
+    text_format(path, sizeof(path), "%s" SSH_CERTIFICATE_SUFFIX, login->key_path);
+    file_read(path, &conf_file_ssh_certificate, &certificate, NULL);
     const struct ssh_params params = {.host = login->host,
+                                      .certificate = buf_string(&certificate),
+                                      .jump = login->jump,
                                       .port = login->port,
                                       .user = login->user,
                                       .key = buf_string(key),
@@ -155,6 +161,7 @@ static void try_login(struct attempt *attempt, const struct buf *key, const stru
     attempt->is_sudo_refused = false;
     ssh_free(attempt->ssh);
     attempt->ssh = ssh_connect(attempt->loop, &params, &ops, attempt);
+    file_close(&certificate);
     PRE(deadline != NULL && attempt->ssh != NULL);
     timer_start(deadline, 2 * LOGIN_MS, 0);
     loop_run(attempt->loop);

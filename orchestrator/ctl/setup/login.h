@@ -20,6 +20,7 @@ struct login {
     bool was_asked;        /* The operator has answered a question, so this is not a script. */
     bool works;            /* A dry run goes on without that. */
     const char *key_path, *known_hosts_path;
+    const char *jump;                   /* NULL or "": none */
     char host_key[LOGIN_HOST_KEY_SIZE]; /* that of the configuration, then the confirmed one */
     const char *command;                /* to run there; NULL: none */
     char output[LOGIN_OUTPUT_SIZE];     /* of the command */

@@ -80,6 +80,7 @@ static bool describe(const struct ctl *ctl, struct addition *add, const char *na
                                       .uses_sudo = conf_setting_bool(&ssh, "sudo")};
     *login = (struct login){.may_hold = !ctl->wants_all};
     login->key_path = conf_setting_path(&ssh, "key");
+    login->jump = conf_setting_text(&ssh, "jump");
     login->known_hosts_path = conf_setting_path(&ssh, "known_hosts");
     if (entry == NULL && ctl->operand_count < 3) {
         out_error("%s has no node '%s'; add its address to the command", add->config, name);

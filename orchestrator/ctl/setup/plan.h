@@ -57,4 +57,7 @@ bool plan_find_interface(struct plan *plan);
 void plan_write_head(const struct ctl *ctl, const char *name, struct buf *out);
 void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out);
 
+/* Returns the URL as the setting has it, where a single '$' would begin a macro. */
+const char *plan_url_setting(const struct plan_url *url, char text[2 * ANSWER_SIZE]);
+
 #endif

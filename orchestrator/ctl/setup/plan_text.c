@@ -209,6 +209,15 @@ static const char monitoring[] =
     "} ); } );\n"
     "  };\n";
 
+const char *plan_url_setting(const struct plan_url *url, char text[2 * ANSWER_SIZE])
+{
+    char *end = text;
+    for (const char *c = url->url; *c != '\0'; c++)
+        end = *c == '$' ? stpcpy(end, "$$") : mempcpy(end, c, 1);
+    *end = '\0';
+    return text;
+}
+
 static void put_monitoring(const struct plan *plan, struct buf *out)
 {
     buf_text(out, plan->node_count > 0 ? monitoring : "\nchecks : {\n");
@@ -217,12 +226,9 @@ static void put_monitoring(const struct plan *plan, struct buf *out)
             out,
             "  # Each of these runs by itself, follows redirects, and watches its certificate.\n");
     for (const struct plan_url *url = plan->urls; url < plan->urls + plan->url_count; url++) {
-        char text[2 * ANSWER_SIZE], *end = text;
-        for (const char *c = url->url; *c != '\0'; c++) /* A single '$' begins a macro. */
-            end = *c == '$' ? stpcpy(end, "$$") : mempcpy(end, c, 1);
-        *end = '\0';
+        char text[2 * ANSWER_SIZE];
         buf_format(out, "  %s : {", url->name);
-        put_setting(out, "url", text);
+        put_setting(out, "url", plan_url_setting(url, text));
         buf_text(out, " };\n");
     }
     buf_text(out, "};\n");
@@ -243,6 +249,9 @@ void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
     const struct usual_login usual = {plan->node_count > 0 ? plan->nodes[0].user : "root", 22,
                                       plan->nodes[0].uses_sudo};
     put_head(ctl, plan->only_monitors ? "monitoring" : plan->service, &usual, out);
+    buf_text(out,
+             "\n# Only plugins that ping get raw sockets, with which they could read all traffic.\n"
+             "defaults : { check : { raw_sockets = \"auto\"; }; };\n");
     if (plan->node_count > 0) {
         buf_text(out,
                  "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");

@@ -1,5 +1,6 @@
 /* Do the nodes run one PostgreSQL primary with all its standbys, which nothing else manages? */
 #include "actions/channel.h"
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/ctl/setup/dialogue.h"
 #include "orchestrator/ctl/setup/postgres.h"
@@ -25,7 +26,7 @@ struct survey {
 static void on_item(void *data, const char *text)
 {
     struct survey *survey = data;
-    json_t *server = json_loads(text, 0, NULL);
+    json_t *server = foreign_json_read(text, strlen(text), 0, NULL);
     if (json_is_object(server) && json_array_size(survey->servers) < SERVERS_MAX) {
         json_object_set_new(server, "node", json_string(survey->asked_node));
         json_array_append(survey->servers, server);

@@ -151,16 +151,18 @@ static void compare_lists(struct comparison *c, const Ephor__SourceAnswer *answe
     size_t room = discovery_room(policy, c->source);
     c->change.listed = (uint32_t)answer->n_targets;
     for (size_t i = 0; i < answer->n_targets; i++)
-        compare_target(c, answer->targets[i], &room);
+        if (!answer->is_partial ||
+            core_find_node(c->machine->core, answer->targets[i]->name) == NONE)
+            compare_target(c, answer->targets[i], &room);
     if (c->change.refused == 0)
         text_sanitize(c->refusal, sizeof(c->refusal), answer->loss, strlen(answer->loss));
-    for (size_t i = 0; i < policy->n_nodes && has_room(c); i++)
+    for (size_t i = 0; i < policy->n_nodes && has_room(c) && !answer->is_partial; i++)
         if (!c->is_listed[i] && discovery_owns(c->source, policy->nodes[i]))
             compare_unlisted(c, (int32_t)i);
     if (c->absentee_count > 0)
         find_replaced(c);
     c->change.changed_ms = answer->changed_ms;
-    c->change.read_ms = has_room(c) ? answer->read_ms : 0;
+    c->change.read_ms = has_room(c) && !answer->is_partial ? answer->read_ms : 0;
 }
 
 /* The nodes of a wave fail one by one. In a large policy they are removed together, unless a

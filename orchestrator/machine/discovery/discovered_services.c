@@ -177,7 +177,7 @@ void discovered_services_compare(const struct machine *machine, const Ephor__Sou
     const Ephor__Policy *policy = machine->policy;
     struct text_map unknown = {.tree = NULL};
     char key[KEY_SIZE];
-    if (source->services == NULL || answer->problem[0] != '\0')
+    if (source->services == NULL || answer->problem[0] != '\0' || answer->is_partial)
         return;
     int64_t room = room_for_empty(policy, source);
     change->empty_groups = arena_take(arena, CHANGES_MAX * sizeof(void *));

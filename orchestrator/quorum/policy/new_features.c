@@ -1,5 +1,6 @@
 #include "orchestrator/quorum/policy/new_features.h"
 
+#include "checks/match.h"
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/carrier.h"
@@ -39,11 +40,39 @@ static const char *find_new_vip_feature(const Ephor__Vip *vip)
     return vip->ports != NULL ? "the ports of a VIP" : NULL;
 }
 
+/* An earlier version would take a list for one text, and report an outage. */
+static bool needs_matcher(const Ephor__Check *check)
+{
+    bool needs = match_is_list(check->http_body);
+    for (size_t i = 0; i < check->n_params; i++)
+        needs |= strstr(check->params[i], MATCH_TERM) != NULL ||
+                 text_starts_with(check->params[i], "arguments=") ||
+                 strcmp(check->params[i], "record=CAA") == 0;
+    return needs && check->module[0] == '\0';
+}
+
+static bool has_matcher(const ProtobufCBinaryData *bytes)
+{
+    struct packed_policy policy;
+    struct errbuf e;
+    bool has_one = false;
+    if (packed_policy_open(&policy, bytes, &e) != ERR_OK)
+        return false;
+    struct policy_walk walk = policy_walk(&policy);
+    for (const Ephor__Check *check; (check = policy_next_check(&walk)) != NULL;)
+        has_one |= needs_matcher(check);
+    policy_walk_close(&walk);
+    packed_policy_close(&policy);
+    return has_one;
+}
+
 static const char *find_feature_of_0_5(const ProtobufCBinaryData *bytes)
 {
     struct policy_counts counts;
     Ephor__Policy *policy = policy_unpack_few(bytes, &counts);
-    const char *feature = NULL;
+    const char *feature = has_matcher(bytes)
+                              ? "a check with a list of terms, with arguments or of CAA records"
+                              : NULL;
     for (size_t i = 0; policy != NULL && i < policy->n_nodes; i++)
         if (!text_is_name(policy->nodes[i]->name))
             feature = "a name with a dot";

@@ -142,25 +142,26 @@ static int start(struct push_target *t, const char *method, const struct batch *
 {
     bool is_remote = t->about->kind == EPHOR__PUSH_KIND__REMOTE_WRITE;
     struct errbuf e = {.text = ""};
-    const struct http_request request = {
-        .url = t->url,
-        .method = method,
-        .body = batch == NULL ? NULL : batch->bytes,
-        .body_size = batch == NULL ? 0 : batch->size,
-        .headers = is_remote ? "Content-Type: application/x-protobuf\n"
-                               "Content-Encoding: snappy\n"
-                               "X-Prometheus-Remote-Write-Version: 0.1.0\n"
-                               "Expect:"
-                             : "Content-Type: text/plain; version=0.0.4; charset=utf-8\n"
-                               "Expect:",
-        .user = t->about->user,
-        .password = t->about->secret,
-        .ca_path = t->about->tls_ca,
-        .route = HTTP_PROXY,
-        .tls_verify = true,
-        .keepalive_s = HTTP_KEEPALIVE_S,
-        .timeout_ms = timeout_ms,
-        .body_max = ANSWER_MAX};
+    char headers[512];
+    text_format(headers, sizeof(headers), "%sExpect:%s%s",
+                is_remote ? "Content-Type: application/x-protobuf\n"
+                            "Content-Encoding: snappy\n"
+                            "X-Prometheus-Remote-Write-Version: 0.1.0\n"
+                          : "Content-Type: text/plain; version=0.0.4; charset=utf-8\n",
+                t->about->tenant[0] == '\0' ? "" : "\nX-Scope-OrgID: ", t->about->tenant);
+    const struct http_request request = {.url = t->url,
+                                         .method = method,
+                                         .body = batch == NULL ? NULL : batch->bytes,
+                                         .body_size = batch == NULL ? 0 : batch->size,
+                                         .headers = headers,
+                                         .user = t->about->user,
+                                         .password = t->about->secret,
+                                         .ca_path = t->about->tls_ca,
+                                         .route = HTTP_PROXY,
+                                         .tls_verify = true,
+                                         .keepalive_s = HTTP_KEEPALIVE_S,
+                                         .timeout_ms = timeout_ms,
+                                         .body_max = ANSWER_MAX};
     int err = http_start(&t->call, t->push->http, &request, cb, t, &e);
     if (err != ERR_OK && !t->is_in_trouble)
         log_error("push", "%s: %s", t->about->name, e.text);

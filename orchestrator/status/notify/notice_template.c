@@ -90,7 +90,7 @@ static const char *entity(char c)
     return c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : NULL;
 }
 
-enum escaping { ESCAPE_NOTHING, ESCAPE_HTML, ESCAPE_MARKDOWN };
+enum escaping { ESCAPE_NOTHING, ESCAPE_HTML, ESCAPE_MARKDOWN, ESCAPE_CODE };
 
 /* Returns the end of the URL that begins here, or `at`. A backslash would become part of it. */
 static const char *skip_url(const char *at)
@@ -125,7 +125,23 @@ static void shape(const char *value, size_t max, enum escaping escapes, struct b
     }
 }
 
-/* "escape", "markdown" and numbers, each behind a '|'. */
+/* Markdown's fence is longer than any row of backticks in the text, which thus cannot end it. */
+static void shape_as_code(const char *value, size_t max, struct buf *out)
+{
+    enum { FENCE_MAX = 64 };
+    char fence[FENCE_MAX + 2] = "```";
+    while (strlen(fence) <= FENCE_MAX && strstr(value, fence) != NULL)
+        fence[strlen(fence)] = '`';
+    const char *end = strstr(value, fence);
+    size_t room = max - 2 * (strlen(fence) + 1) < max ? max - 2 * (strlen(fence) + 1) : 0;
+    if (end != NULL && (size_t)(end - value) < room)
+        room = (size_t)(end - value);
+    buf_format(out, "%s\n", fence);
+    shape(value, room, ESCAPE_NOTHING, out);
+    buf_format(out, "\n%s", fence);
+}
+
+/* "escape", "markdown", "code" and numbers, each behind a '|'. */
 static int read_filters(const struct fill *f, const char *at, char *filters, size_t *max,
                         enum escaping *escapes)
 {
@@ -135,13 +151,15 @@ static int read_filters(const struct fill *f, const char *at, char *filters, siz
             *escapes = ESCAPE_HTML;
         else if (strcmp(filter, "markdown") == 0)
             *escapes = ESCAPE_MARKDOWN;
+        else if (strcmp(filter, "code") == 0)
+            *escapes = ESCAPE_CODE;
         else if (text_parse_int(filter, 4, VALUE_MAX, &number))
             *max = (size_t)number;
         else
-            return fail(
-                f, at,
-                "'|%s' is neither '|escape' nor a number of bytes from 4 to %d, nor '|markdown'",
-                filter, VALUE_MAX);
+            return fail(f, at,
+                        "'|%s' is neither '|escape' nor a number of bytes from 4 to %d, nor "
+                        "'|markdown' or '|code'",
+                        filter, VALUE_MAX);
     }
     return ERR_OK;
 }
@@ -185,7 +203,10 @@ static int put_word(struct fill *f, const struct section *in, const char *at, ch
     else
         err = ERR_OK;
     if (err == ERR_OK && !in->is_silent) {
-        shape(buf_string(&raw), max, escapes, &value);
+        if (escapes == ESCAPE_CODE)
+            shape_as_code(buf_string(&raw), max, &value);
+        else
+            shape(buf_string(&raw), max, escapes, &value);
         write_value(f, &value);
     }
     buf_close(&raw);

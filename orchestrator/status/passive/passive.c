@@ -199,8 +199,9 @@ static void take_object(struct passive *p, const struct http_request *request, c
 {
     struct passive_line line;
     struct errbuf e;
-    if (passive_from_json(body, size, http_query(request, "service"), http_query(request, "host"),
-                          &line, &e) == ERR_OK)
+    const struct passive_query query = {http_query(request, "service"), http_query(request, "host"),
+                                        http_query(request, "filter")};
+    if (passive_from_json(body, size, &query, &line, &e) == ERR_OK)
         take_line(p, &line);
     else
         add_trouble(p, e.text);

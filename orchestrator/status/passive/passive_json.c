@@ -1,6 +1,7 @@
 #include "orchestrator/status/passive/passive_json.h"
 
 #include "orchestrator/base/buf.h"
+#include "orchestrator/base/foreign_json.h"
 #include "orchestrator/base/moment.h"
 #include "orchestrator/base/text.h"
 
@@ -101,28 +102,105 @@ bool passive_is_json(const char *body)
     return body[strspn(body, " \t\r\n[")] == '{';
 }
 
-int passive_from_json(const char *body, size_t size, const char *service, const char *host,
-                      struct passive_line *line, struct errbuf *e)
+/* ---------------------------------------------------------------- which check is meant */
+
+/* Takes "HOST" or "HOST!SERVICE". */
+static void set_names(struct passive_line *line, const char *names, bool *is_service)
 {
-    const char *name = service != NULL ? strchr(service, '!') : NULL;
-    const char *node = service != NULL ? service : host != NULL ? host : "";
-    json_error_t error;
-    *line = (struct passive_line){.name = PASSIVE_HOST};
-    text_format(line->node, sizeof(line->node), "%.*s",
-                (int)(name != NULL ? (size_t)(name - node) : strlen(node)), node);
+    const char *name = strchr(names, '!');
+    text_format(line->node, sizeof(line->node), "%.*s", (int)strcspn(names, "!"), names);
     if (name != NULL)
         text_copy(line->name, sizeof(line->name), name + 1);
+    *is_service |= name != NULL;
+}
+
+/* Reads a text in quotes, or a name in filter_vars. Returns a new reference, or NULL. */
+static json_t *read_operand(const char **at, const json_t *variables)
+{
+    char name[64];
+    json_error_t error;
+    size_t size = strcspn(*at, " \t\n&)");
+    json_t *value = NULL;
+    if (**at == '"') {
+        value = json_loads(*at, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &error);
+        size = value == NULL ? 0 : (size_t)error.position;
+    } else if (text_format(name, sizeof(name), "%.*s", (int)size, *at)) {
+        value = json_incref(json_object_get(variables, name));
+    }
+    *at += size;
+    return value;
+}
+
+/* Understands comparisons of names that are joined by &&, which is what senders write. */
+static bool read_filter(const char *at, const json_t *variables, struct passive_line *line,
+                        bool *is_service)
+{
+    static const char gaps[] = " \t\n()";
+    for (;; at += strlen("&&")) {
+        char field[32];
+        at += strspn(at, gaps);
+        size_t size = strcspn(at, " \t\n=");
+        text_format(field, sizeof(field), "%.*s", (int)size, at);
+        at += size + strspn(at + size, gaps);
+        if (!text_starts_with(at, "=="))
+            return false;
+        at += 2 + strspn(at + 2, gaps);
+        json_auto_t *operand = read_operand(&at, variables);
+        const char *value = json_string_value(operand);
+        if (value == NULL)
+            return false;
+        *is_service |= strcmp(field, "service.name") == 0;
+        if (strcmp(field, "service.name") == 0)
+            text_copy(line->name, sizeof(line->name), value);
+        else if (strcmp(field, "host.name") == 0 || strcmp(field, "service.host_name") == 0 ||
+                 strcmp(field, "service.__name") == 0)
+            set_names(line, value, is_service);
+        else
+            return false;
+        at += strspn(at, gaps);
+        if (!text_starts_with(at, "&&"))
+            return *at == '\0';
+    }
+}
+
+static int read_target(const struct passive_query *query, const json_t *json,
+                       struct passive_line *line, bool *is_service, struct errbuf *e)
+{
+    const char *names = query->service != NULL ? query->service
+                        : query->host != NULL  ? query->host
+                                               : text_of(json, "service");
+    const char *filter = query->filter != NULL ? query->filter : text_of(json, "filter");
+    names = names[0] != '\0' ? names : text_of(json, "host");
+    set_names(line, names, is_service);
+    if (names[0] == '\0' && filter[0] != '\0' &&
+        (!read_filter(filter, json_object_get(json, "filter_vars"), line, is_service) ||
+         line->node[0] == '\0' || (!*is_service && strcmp(text_of(json, "type"), "Service") == 0)))
+        return err_set(e, ERR_INVALID,
+                       "the filter does not name one check: write host.name==\"HOST\" && "
+                       "service.name==\"SERVICE\"");
     if (line->node[0] == '\0')
         return err_set(e, ERR_INVALID,
                        "the URL does not name the check: add ?service=HOST!SERVICE or ?host=HOST");
-    json_t *json = json_loadb(body, size, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, &error);
+    return ERR_OK;
+}
+
+int passive_from_json(const char *body, size_t size, const struct passive_query *query,
+                      struct passive_line *line, struct errbuf *e)
+{
+    json_error_t error;
+    bool is_service = false;
+    *line = (struct passive_line){.name = PASSIVE_HOST};
+    json_t *json =
+        foreign_json_read(body, size, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, &error);
     if (json == NULL)
         return err_set(e, ERR_INVALID, "invalid JSON in line %d, column %d: %s", error.line,
                        error.column, error.text);
     int err = json_is_object(json)
-                  ? read_state(json_object_get(json, "exit_status"), &line->state, e)
+                  ? read_target(query, json, line, &is_service, e)
                   : err_set(e, ERR_INVALID, "the JSON is a list: send one object in each request");
-    if (name == NULL)
+    if (err == ERR_OK)
+        err = read_state(json_object_get(json, "exit_status"), &line->state, e);
+    if (!is_service)
         line->state = passive_host_state(line->state);
     line->time_s = read_time_s(json_object_get(json, "execution_end"));
     put_output(line, json);

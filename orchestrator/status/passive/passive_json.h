@@ -12,8 +12,13 @@
 
 bool passive_is_json(const char *body);
 
-/* service: "HOST!SERVICE", or host: "HOST"; the other one is NULL. ERR_INVALID: see e. */
-int passive_from_json(const char *body, size_t size, const char *service, const char *host,
+struct passive_query {   /* What the URL lacks is NULL, and may be in the body. */
+    const char *service; /* "HOST!SERVICE" */
+    const char *host, *filter;
+};
+
+/* ERR_INVALID: see e. */
+int passive_from_json(const char *body, size_t size, const struct passive_query *query,
                       struct passive_line *line, struct errbuf *e);
 
 #endif

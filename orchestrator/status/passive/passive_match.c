@@ -25,7 +25,7 @@ struct table {
 struct passive_index {
     const Ephor__Policy *policy;
     Ephor__Check *const *checks;
-    struct table nodes;      /* by name and alias */
+    struct table nodes;      /* by name, alias and address */
     struct table identities; /* of checks */
     struct table names;      /* of checks: by their node, and their name or alias */
 };
@@ -74,7 +74,7 @@ struct passive_index *passive_index_new(const Ephor__Policy *policy, Ephor__Chec
                                         size_t count)
 {
     struct passive_index *index = calloc(1, sizeof(*index));
-    if (index == NULL || !open_table(&index->nodes, 2 * policy->n_nodes) ||
+    if (index == NULL || !open_table(&index->nodes, 3 * policy->n_nodes) ||
         !open_table(&index->identities, count) || !open_table(&index->names, 2 * count)) {
         passive_index_free(index);
         return NULL;
@@ -84,6 +84,7 @@ struct passive_index *passive_index_new(const Ephor__Policy *policy, Ephor__Chec
     for (size_t i = policy->n_nodes; i-- > 0;) {
         add_entry(&index->nodes, "", policy->nodes[i]->name, i);
         add_entry(&index->nodes, "", policy->nodes[i]->alias, i);
+        add_entry(&index->nodes, "", policy->nodes[i]->address, i);
     }
     for (size_t i = count; i-- > 0;) {
         const char *node = strchr(checks[i]->id, '/');
@@ -152,6 +153,28 @@ static bool is_ambiguous(const struct passive_index *index, const char *name, co
     return loses_letters && find_node(index, MATCH_NAME, second) != NULL;
 }
 
+/* Nagios accepts the address of a host in place of its name. */
+static const Ephor__Node *find_by_address(const struct passive_index *index, const char *host,
+                                          struct errbuf *e)
+{
+    const Ephor__Node *found = NULL;
+    EACH_CANDIDATE(entry, &index->nodes, "", host)
+    {
+        const Ephor__Node *node = index->policy->nodes[entry->item];
+        if (host[0] == '\0' || strcmp(node->address, host) != 0)
+            continue;
+        if (found != NULL) {
+            err_set(e, ERR_INVALID, "'%s' is the address of both %s and %s: send the name", host,
+                    found->name, node->name);
+            return NULL;
+        }
+        found = node;
+    }
+    if (found == NULL)
+        err_set(e, ERR_NOT_FOUND, "there is no node '%s'", host);
+    return found;
+}
+
 const Ephor__Node *passive_find_node(const struct passive_index *index, const char *host,
                                      struct errbuf *e)
 {
@@ -160,9 +183,9 @@ const Ephor__Node *passive_find_node(const struct passive_index *index, const ch
     if (found != NULL || (found = find_node(index, MATCH_NAME, host)) != NULL)
         return found;
     name_from_text(nearest, host);
-    if ((found = find_node(index, MATCH_NEAREST, nearest)) == NULL) {
-        err_set(e, ERR_NOT_FOUND, "there is no node '%s'", host);
-    } else if (is_ambiguous(index, found->name, host)) {
+    if ((found = find_node(index, MATCH_NEAREST, nearest)) == NULL)
+        return find_by_address(index, host, e);
+    if (is_ambiguous(index, found->name, host)) {
         err_set(e, ERR_INVALID,
                 "'%s' may be node %s or %.36s-2: set nodes.*.alias to the name that is sent", host,
                 found->name, found->name);

@@ -267,6 +267,12 @@ static int32_t find_failing_check(const struct core *core, int32_t member)
                                                                                       : NONE;
 }
 
+/* A check with failover = false may show an outage, although its member only has a warning. */
+static bool state_is_of_check(const struct core *core, int32_t member)
+{
+    return health_state(health_of_member(core, member), STATE_WARNING) == STATE_CRITICAL;
+}
+
 /* What flaps is critical also while it is up, or it would be a new problem each time. */
 static void find_services(struct view *view)
 {
@@ -294,7 +300,7 @@ static void find_services(struct view *view)
         int32_t check = member == NONE ? NONE : find_failing_check(core, member);
         bool speaks = pool_problems_speak(view, i), is_own = speaks || has_own_trouble(view, i);
         if (member != NONE && core_member(core, member)->verdict == STATE_WARNING &&
-            state != STATE_CRITICAL && !is_own)
+            (state == STATE_CRITICAL ? state_is_of_check(core, member) : !is_own))
             check = view_main_check(core, core_member(core, member)->checks);
         if (is_own)
             add_of_target(view, FINDING_SERVICE, state, about_service(i), check);

@@ -219,6 +219,9 @@ static void fill_headers(struct http_call *call, struct http_answer *answer)
     curl_off_t retry_after_s = 0;
     curl_easy_getinfo(call->easy, CURLINFO_RETRY_AFTER, &retry_after_s);
     answer->retry_after_s = retry_after_s > 0 ? retry_after_s : 0;
+    long logins = 0;
+    curl_easy_getinfo(call->easy, CURLINFO_HTTPAUTH_AVAIL, &logins);
+    answer->offers_digest = ((unsigned long)logins & CURLAUTH_DIGEST) != 0;
     answer->headers = buf_string(&call->headers);
     answer->cookies = buf_string(&call->cookies);
 }

@@ -55,6 +55,7 @@ struct http_request { /* all borrowed during http_start */
         *headers; /* lines "Name: value"; NULL or "": none. Bodies are JSON if none says so */
     const char *user,
         *password;          /* NULL or "": none. Basic authentication, or Bearer without user */
+    bool is_digest;         /* Digest authentication replaces Basic. */
     uint32_t redirects_max; /* to follow; beyond that they are answers */
     bool http2;             /* prefer HTTP/2 */
     bool wants_headers;     /* fill in the answer's headers */
@@ -82,6 +83,7 @@ struct http_answer {
     const char *final_url; /* of the last redirect that was followed; "": none */
     const char *next_url;  /* of a redirect that was not followed; "": none */
     int64_t retry_after_s; /* of the header Retry-After; 0: none */
+    bool offers_digest;    /* in the header WWW-Authenticate */
     bool is_body_cut;
     bool is_proxied;
     bool is_stranger;  /* it speaks something else than HTTP: err is ERR_PROTOCOL, body what came */

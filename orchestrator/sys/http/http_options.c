@@ -55,10 +55,12 @@ static bool set_headers(struct http_options *options, const struct http_request 
            curl_easy_setopt(options->easy, CURLOPT_HTTPHEADER, options->headers) == CURLE_OK;
 }
 
-static bool set_login(CURL *easy, const char *user, const char *password)
+static bool set_login(CURL *easy, const struct http_request *request)
 {
-    curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
-    return curl_easy_setopt(easy, CURLOPT_USERNAME, user) == CURLE_OK &&
+    const char *password = request->password;
+    curl_easy_setopt(easy, CURLOPT_HTTPAUTH,
+                     (long)(request->is_digest ? CURLAUTH_DIGEST : CURLAUTH_BASIC));
+    return curl_easy_setopt(easy, CURLOPT_USERNAME, request->user) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_PASSWORD, is_given(password) ? password : "") == CURLE_OK;
 }
 
@@ -105,7 +107,7 @@ static int set_more(struct http_options *options, const struct http_request *req
     CURL *easy = options->easy;
     bool is_set = set_headers(options, request) && set_method(easy, request);
     if (is_given(request->user))
-        is_set = is_set && set_login(easy, request->user, request->password);
+        is_set = is_set && set_login(easy, request);
     if (is_given(request->cert))
         is_set = is_set && set_blob(easy, CURLOPT_SSLCERT_BLOB, request->cert) &&
                  set_blob(easy, CURLOPT_SSLKEY_BLOB, request->key);

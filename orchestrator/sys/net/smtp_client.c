@@ -223,6 +223,14 @@ static void set_tls(const struct smtp_call *call, bool is_plain)
         curl_easy_setopt(call->easy, CURLOPT_CAINFO, file_path_for_library(mail->ca_path));
 }
 
+/* Left alone, libcurl would choose GSSAPI, fail without a ticket, and try nothing else. */
+#define OLDER_MECHANISMS "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"
+#if LIBCURL_VERSION_NUM >= 0x074c00
+#define PASSWORD_MECHANISMS OLDER_MECHANISMS ";AUTH=SCRAM-SHA-1;AUTH=SCRAM-SHA-256"
+#else
+#define PASSWORD_MECHANISMS OLDER_MECHANISMS
+#endif
+
 static void set_options(struct smtp_call *call)
 {
     const struct smtp_mail *mail = &call->mail;
@@ -243,6 +251,7 @@ static void set_options(struct smtp_call *call)
     curl_easy_setopt(easy, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);
 #endif
     if (is_given(mail->user)) {
+        curl_easy_setopt(easy, CURLOPT_LOGIN_OPTIONS, PASSWORD_MECHANISMS);
         curl_easy_setopt(easy, CURLOPT_USERNAME, mail->user);
         curl_easy_setopt(easy, CURLOPT_PASSWORD, is_given(mail->password) ? mail->password : "");
     }

@@ -166,6 +166,7 @@ struct server_certificate cert_describe(X509 *cert)
     if (cert == NULL)
         return described;
     described.end_ms = cert_expires_wall_s(cert) * 1000;
+    described.lifetime_ms = described.end_ms - cert_starts_wall_s(cert) * 1000;
     cert_name(cert, name);
     if (name[0] == '\0')
         write_first_dns_name(cert, name);

@@ -18,6 +18,7 @@
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/process/launcher.h"
 #include "orchestrator/sys/process/process_end.h"
+#include "orchestrator/sys/process/script_head.h"
 #include "orchestrator/sys/process/spawn.h"
 
 #include <errno.h>
@@ -297,7 +298,7 @@ static void on_launch_end(void *data, const struct launch_end *end)
         return;
     }
     char text[ERR_TEXT_SIZE];
-    text_format(text, sizeof(text), "start '%s': %s", x->program, strerror(end->error));
+    script_head_explain(x->program, end->error, text);
     struct exec_result result = {.end = EXEC_NOT_STARTED,
                                  .code = end->error,
                                  .out = "",
@@ -345,6 +346,7 @@ static int spawn_child(struct exec *x, const struct exec_params *params, const s
                                 .in = fds->in,
                                 .out = fds->out,
                                 .err = fds->err,
+                                .is_without_raw = params->is_without_raw,
                                 .may_gain = params->may_gain};
     size_t n = 0;
     env[n++] = base_env[0];
@@ -477,7 +479,8 @@ int exec_start(struct exec **exec, struct loop *loop, const struct exec_params *
     if (err != 0) {
         if (x != NULL)
             exec_free(x);
-        return err_set(e, exec_err_of(err), "start '%s': %s", params->argv[0], strerror(err));
+        char text[ERR_TEXT_SIZE];
+        return err_set(e, exec_err_of(err), "%s", script_head_explain(params->argv[0], err, text));
     }
     if (x->exit_watch != NULL)
         watch_set(x->exit_watch, WATCH_READ);

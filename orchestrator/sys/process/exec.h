@@ -60,6 +60,7 @@ struct exec_params {           /* everything is borrowed, and only during exec_s
     int64_t timeout_ms;        /* 0 = no deadline */
     size_t out_max;            /* bytes of standard output that are kept; unused when streamed */
     size_t err_max;            /* bytes of standard error that are kept */
+    bool is_without_raw;       /* It does not inherit CAP_NET_RAW. */
     bool may_gain;             /* rights, by sudo and the like, if a launcher starts it */
     bool has_input;            /* standard input is a pipe for exec_write, else /dev/null */
     exec_output_cb *on_output; /* streams standard output instead of keeping it; may be NULL */

@@ -231,6 +231,7 @@ int launcher_start(struct launcher *launcher, const struct spawn *spawn, launch_
                                  .verb = ORDER_START,
                                  .forgotten = launcher->forgotten,
                                  .has_input = spawn->in >= 0,
+                                 .is_without_raw = spawn->is_without_raw,
                                  .may_gain = spawn->may_gain};
     parts[0] = (struct iovec){.iov_base = &order, .iov_len = sizeof(order)};
     uint32_t used = add_words(parts, 1, spawn->argv, &order.word_count);

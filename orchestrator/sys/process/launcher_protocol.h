@@ -18,7 +18,7 @@ struct launch_order { /* START: words and environment follow, each with its end;
     uint32_t forgotten; /* START: a launch to forget first, plus 1; 0: none */
     int32_t signo;
     uint32_t word_count, env_count;
-    bool has_input, may_gain;
+    bool has_input, may_gain, is_without_raw;
 };
 
 struct launch_report {

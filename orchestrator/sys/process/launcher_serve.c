@@ -102,6 +102,7 @@ static int start(struct service *s, const struct launch_order *order, size_t siz
                                 .out = fds[0],
                                 .err = fds[1],
                                 .in = order->has_input ? fds[2] : -1,
+                                .is_without_raw = order->is_without_raw,
                                 .is_bound = !order->may_gain,
                                 .fence = s->fence};
     if (order->word_count < 1 || order->word_count > WORDS_MAX || order->env_count > WORDS_MAX)

@@ -5,9 +5,11 @@
 
 #include "orchestrator/base/file.h"
 #include "orchestrator/base/text.h"
+#include "orchestrator/sys/process/script_head.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -71,6 +73,22 @@ void spawner_free(struct spawner *spawner)
     free(spawner);
 }
 
+/* What a process does not hold is not ambient either, so its programs do not get it. */
+IN_BORROWED_MEMORY static bool drop_raw_sockets(void)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
+    if (syscall(SYS_capget, &header, sets) != 0)
+        return false;
+    uint32_t others = ~(UINT32_C(1) << CAP_NET_RAW);
+    if ((sets[0].permitted & ~others) == 0)
+        return true;
+    sets[0].effective &= others;
+    sets[0].permitted &= others;
+    sets[0].inheritable &= others;
+    return syscall(SYS_capset, &header, sets) == 0;
+}
+
 /* In the child: system calls only. Signals are blocked until none has a handler any more. */
 IN_BORROWED_MEMORY static int become_program(void *data)
 {
@@ -84,9 +102,10 @@ IN_BORROWED_MEMORY static int become_program(void *data)
     sigemptyset(&none);
     if (spawn->is_bound && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && spawn->fence > 0)
         syscall(SYS_landlock_restrict_self, spawn->fence, 0);
-    if (setsid() >= 0 && dup2(spawn->in >= 0 ? spawn->in : spawner->null_fd, 0) == 0 &&
-        dup2(spawn->out, 1) == 1 && dup2(spawn->err, 2) == 2 && close_range(3, ~0U, 0) == 0 &&
-        chdir("/") == 0 && sigprocmask(SIG_SETMASK, &none, NULL) == 0)
+    if ((!spawn->is_without_raw || drop_raw_sockets()) && setsid() >= 0 &&
+        dup2(spawn->in >= 0 ? spawn->in : spawner->null_fd, 0) == 0 && dup2(spawn->out, 1) == 1 &&
+        dup2(spawn->err, 2) == 2 && close_range(3, ~0U, 0) == 0 && chdir("/") == 0 &&
+        sigprocmask(SIG_SETMASK, &none, NULL) == 0)
         /* it only reads them; its prototype predates const */
         execve(spawn->argv[0], (char *const *)(uintptr_t)spawn->argv,
                (char *const *)(uintptr_t)spawn->env);
@@ -107,7 +126,7 @@ static void reset_oom_score(pid_t pid)
     close(fd);
 }
 
-int spawner_start(const struct spawner *spawner, const struct spawn *spawn, pid_t *pid, int *pidfd)
+static int start(const struct spawner *spawner, const struct spawn *spawn, pid_t *pid, int *pidfd)
 {
     _Alignas(16) char stack[STACK_SIZE];
     struct child child = {spawner, spawn, 0};
@@ -125,5 +144,25 @@ int spawner_start(const struct spawner *spawner, const struct spawn *spawn, pid_
     close(*pidfd);
     while (waitpid(*pid, NULL, 0) < 0 && errno == EINTR)
         continue;
+    return err;
+}
+
+int spawner_start(const struct spawner *spawner, const struct spawn *spawn, pid_t *pid, int *pidfd)
+{
+    int err = start(spawner, spawn, pid, pidfd);
+    if (err != ENOEXEC || !script_head_is_missing(spawn->argv[0]))
+        return err;
+    size_t count = 0;
+    while (spawn->argv[count] != NULL)
+        count++;
+    const char **argv = calloc(count + 2, sizeof(*argv));
+    if (argv == NULL)
+        return ENOMEM;
+    struct spawn by_shell = *spawn;
+    by_shell.argv = argv;
+    argv[0] = "/bin/sh";
+    memcpy(argv + 1, spawn->argv, count * sizeof(*argv));
+    err = start(spawner, &by_shell, pid, pidfd);
+    free(argv);
     return err;
 }

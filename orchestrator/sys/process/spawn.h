@@ -13,10 +13,11 @@ struct spawner;
 struct spawn {               /* everything is borrowed, and only during spawner_start */
     const char *const *argv; /* argv[0] is a path */
     const char *const *env;
-    int in, out, err; /* the child's, each above 2; in: -1 for /dev/null */
-    bool may_gain;    /* rights, by sudo and the like; for a launcher, which then does not set: */
-    bool is_bound;    /* it gains none, and is restricted by ... */
-    int fence;        /* ... this landlock ruleset; 0: by none */
+    int in, out, err;    /* the child's, each above 2; in: -1 for /dev/null */
+    bool is_without_raw; /* It does not inherit CAP_NET_RAW. */
+    bool may_gain; /* rights, by sudo and the like; for a launcher, which then does not set: */
+    bool is_bound; /* it gains none, and is restricted by ... */
+    int fence;     /* ... this landlock ruleset; 0: by none */
 };
 
 /* NULL: out of memory or descriptors. The dispositions of signals are those of now: make it anew

@@ -25,11 +25,13 @@
 
 static void pump(void *data);
 static void open_socket(struct ssh *ssh);
+static bool is_lost(struct ssh *ssh);
 
 static void ssh_destroy(struct ssh *ssh)
 {
     explicit_bzero(ssh->key, ssh->key_size);
     free(ssh->key);
+    free(ssh->certificate);
     free(ssh->known_hosts);
     free(ssh->shown_key);
     free(ssh->certificate_flaw);
@@ -59,16 +61,26 @@ static void close_transport(struct ssh *ssh)
     if (ssh->fd >= 0)
         close(ssh->fd);
     ssh->fd = -1;
+    if (ssh->jump != NULL)
+        ssh->jump->free(ssh->jump);
+    ssh->jump = NULL;
+}
+
+/* A jump host resolves the name by itself. */
+static bool is_resolved(const struct ssh *ssh)
+{
+    return ssh->search == NULL || address_search_is_resolved(ssh->search);
 }
 
 /* The session is over: tell the channels, then the owner. */
 static void fail(struct ssh *ssh, int err, const char *text)
 {
-    char copy[ERR_TEXT_SIZE];
+    char copy[ERR_TEXT_SIZE], banner[SSH_BANNER_SIZE] = "";
     if (ssh->phase == SSH_CLOSED)
         return;
-    ssh->was_unanswered = err == ERR_TIMEOUT && ssh->phase <= SSH_CONNECTING &&
-                          address_search_is_resolved(ssh->search);
+    ssh->was_unanswered =
+        err == ERR_TIMEOUT && ssh->phase <= SSH_CONNECTING && ssh->jump == NULL && is_resolved(ssh);
+    bool is_thrown_out = ssh->phase == SSH_AUTHENTICATING && is_lost(ssh);
     ssh->phase = SSH_CLOSED;
     text_copy(copy, sizeof(copy),
               ssh->memory.is_full ? "it sends more than a session may keep" : text);
@@ -77,7 +89,15 @@ static void fail(struct ssh *ssh, int err, const char *text)
     for (int i = 0; i < SSH_CHANNELS_MAX; i++)
         if (ssh->channels[i] != NULL)
             ssh_channel_end(ssh->channels[i], -1, copy);
+    ssh->memory.banner = is_thrown_out ? banner : NULL;
     close_transport(ssh);
+    ssh->memory.banner = NULL;
+    const char *words = banner + strspn(banner, " \n");
+    if (words[0] != '\0') {
+        err = ERR_DENIED;
+        text_format(copy, sizeof(copy), "user %s is refused: %.*s", ssh->user,
+                    (int)strcspn(words, "\n"), words);
+    }
     if (!ssh->is_free_wanted)
         ssh->ops->on_close(ssh->data, err, copy);
     ssh->is_pumping = was_pumping;
@@ -139,11 +159,37 @@ static bool is_refused_after_key(struct ssh *ssh, int rc)
            text_starts_with(ssh_last_error(ssh), "Invalid signature");
 }
 
+static void explain_certificate(const struct ssh *ssh, struct errbuf *e)
+{
+    enum { ALL_TYPES_VERSION = 0x010b00 };
+    if (LIBSSH2_VERSION_NUM < ALL_TYPES_VERSION && !text_starts_with(ssh->certificate, "ecdsa-"))
+        err_set(e, ERR_DENIED,
+                "user %s cannot log in: before libssh2 1.11, a certificate needs an ECDSA key",
+                ssh->user);
+    else
+        err_set(e, ERR_DENIED,
+                "user %s cannot log in with its certificate: check validity and principals "
+                "(ssh-keygen -L), and TrustedUserCAKeys",
+                ssh->user);
+}
+
+/* Like ssh, this tries the certificate, and then the key alone. */
+static int offer_key(struct ssh *ssh)
+{
+    const char *certificate = ssh->is_certificate_refused ? NULL : ssh->certificate;
+    int rc = libssh2_userauth_publickey_frommemory(
+        ssh->session, ssh->user, strlen(ssh->user), certificate,
+        certificate == NULL ? 0 : strlen(certificate), ssh->key, ssh->key_size, NULL);
+    if (rc == 0 || rc == LIBSSH2_ERROR_EAGAIN || certificate == NULL)
+        return rc;
+    ssh->is_certificate_refused = true;
+    return offer_key(ssh);
+}
+
 static void authenticate(struct ssh *ssh)
 {
     struct errbuf e;
-    int rc = libssh2_userauth_publickey_frommemory(ssh->session, ssh->user, strlen(ssh->user), NULL,
-                                                   0, ssh->key, ssh->key_size, NULL);
+    int rc = offer_key(ssh);
     if (rc == LIBSSH2_ERROR_EAGAIN)
         return;
     if (rc != 0) {
@@ -155,6 +201,8 @@ static void authenticate(struct ssh *ssh)
                 "user %s cannot log in although its key is authorized: check %s in its sshd_config",
                 ssh->user,
                 strcmp(ssh->user, "root") == 0 ? "PermitRootLogin" : "AuthenticationMethods");
+        else if (ssh->certificate != NULL)
+            explain_certificate(ssh, &e);
         else
             err_set(&e, ERR_DENIED, /* the advice first: what is too long is cut at the end */
                     "user %s cannot log in (is the key in its authorized_keys?): %s", ssh->user,
@@ -191,6 +239,10 @@ static void pump(void *data)
     struct ssh *ssh = data;
     if (ssh->is_pumping || ssh->phase == SSH_CLOSED)
         return;
+    if (ssh->phase == SSH_RESOLVING) { /* A jump host does that. */
+        open_socket(ssh);
+        return;
+    }
     ssh->is_pumping = true;
     ssh->memory.is_drained = false;
     if (ssh->phase == SSH_HANDSHAKE)
@@ -313,9 +365,10 @@ static void on_deadline(void *data)
     struct ssh *ssh = data;
     char text[ERR_TEXT_SIZE];
     text_format(text, sizeof(text), "%s port %u: %s in time", ssh->host, ssh->port,
-                !address_search_is_resolved(ssh->search) ? "its name was not resolved"
-                : ssh->phase <= SSH_CONNECTING           ? "no connection"
-                                                         : "no answer to the login");
+                !is_resolved(ssh)              ? "its name was not resolved"
+                : ssh->jump != NULL            ? "no answer through the jump host"
+                : ssh->phase <= SSH_CONNECTING ? "no connection"
+                                               : "no answer to the login");
     fail(ssh, ERR_TIMEOUT, text);
 }
 
@@ -323,11 +376,13 @@ static void open_socket(struct ssh *ssh)
 {
     const struct sockaddr *address = (const struct sockaddr *)&ssh->address;
     char text[ERR_TEXT_SIZE];
-    ssh->fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (ssh->fd >= 0)
+    bool is_direct = ssh->jump == NULL;
+    ssh->fd = is_direct ? socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)
+                        : ssh->jump->dial(ssh->jump);
+    if (ssh->fd >= 0 && is_direct)
         tcp_make_prompt(ssh->fd);
     if (ssh->fd < 0 ||
-        (connect(ssh->fd, address, ssh->address_size) != 0 && errno != EINPROGRESS)) {
+        (is_direct && connect(ssh->fd, address, ssh->address_size) != 0 && errno != EINPROGRESS)) {
         text_format(text, sizeof(text), "cannot connect to %s port %u: %s", ssh->host, ssh->port,
                     strerror(errno));
         fail(ssh, err_from_errno(errno), text);
@@ -355,8 +410,13 @@ static void on_address(void *data, int err, const struct sockaddr *address, sock
     open_socket(ssh);
 }
 
-struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
-                        const struct ssh_ops *ops, void *data)
+void ssh_fail(struct ssh *ssh, int err, const char *text)
+{
+    fail(ssh, err, text);
+}
+
+struct ssh *ssh_open(struct loop *loop, const struct ssh_params *params, struct ssh_way *jump,
+                     const struct ssh_ops *ops, void *data)
 {
     struct ssh *ssh = calloc(1, sizeof(*ssh));
     if (ssh == NULL || libssh2_init(0) != 0) {
@@ -386,20 +446,21 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     text_format(ssh->known_hosts + params->known_hosts_size, line_size, "\n* %s", host_key);
     ssh->known_hosts_size = params->known_hosts_size + line_size - 1;
     timer_start(ssh->deadline, params->timeout_ms, 0);
-    ssh->search =
-        address_search_start(loop, ssh->host, ssh->port, ADDRESS_FOR_TCP, on_address, ssh);
-    PRE(ssh->search != NULL);
+    if (params->certificate != NULL && params->certificate[0] != '\0')
+        ssh->certificate = strdup(params->certificate);
+    ssh->jump = jump;
+    if (jump != NULL)
+        timer_start(ssh->kick, 0, 0);
+    else
+        ssh->search =
+            address_search_start(loop, ssh->host, ssh->port, ADDRESS_FOR_TCP, on_address, ssh);
+    PRE(ssh->search != NULL || ssh->jump != NULL);
     return ssh;
 }
 
 bool ssh_takes_short_commands(const struct ssh *ssh)
 {
     return ssh->takes_short_commands;
-}
-
-void ssh_set_short_commands(struct ssh *ssh)
-{
-    ssh->takes_short_commands = true;
 }
 
 bool ssh_uses_sudo(const struct ssh *ssh)
@@ -444,7 +505,7 @@ static void format_end(int fd, bool is_peer, char *text, size_t size)
     struct sockaddr *address = (struct sockaddr *)&storage;
     socklen_t length = sizeof(storage);
     int rc = is_peer ? getpeername(fd, address, &length) : getsockname(fd, address, &length);
-    if (rc != 0 ||
+    if (rc != 0 || address->sa_family == AF_UNIX ||
         getnameinfo(address, length, text, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
         text[0] = '\0';
 }
@@ -459,7 +520,7 @@ bool ssh_is_dialing(const struct ssh *ssh)
 {
     struct sockaddr_storage peer;
     socklen_t size = sizeof(peer);
-    return ssh->phase <= SSH_CONNECTING &&
+    return ssh->phase <= SSH_CONNECTING && ssh->jump == NULL &&
            getpeername(ssh->fd, (struct sockaddr *)&peer, &size) != 0;
 }
 

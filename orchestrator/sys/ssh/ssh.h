@@ -6,6 +6,7 @@
 #define SYS_SSH_SSH_H
 
 #include "orchestrator/base/err.h"
+#include "orchestrator/base/ssh_hop.h"
 #include "orchestrator/sys/loop/loop.h"
 
 #include <stdbool.h>
@@ -26,7 +27,10 @@ struct ssh_params {   /* borrowed during ssh_connect */
     const char *user;
     const void *key; /* private key file, OpenSSH or PEM, without passphrase */
     size_t key_size;
-    const char *known_hosts; /* content of a known_hosts file */
+    const char *certificate;      /* of that key, which is tried first; NULL or "": none */
+    const char *jump;             /* see struct ssh_hop; NULL or "": none */
+    const char *jump_known_hosts; /* NULL: known_hosts is about that host, too. */
+    const char *known_hosts;      /* content of a known_hosts file */
     size_t known_hosts_size;
     const char *host_key; /* "TYPE BASE64", accepted in addition; NULL or "": none */
     /* This may accept a key that the two above do not, unless it is revoked; or it is NULL. */
@@ -57,10 +61,8 @@ struct ssh_host_key {
 };
 const struct ssh_host_key *ssh_host_key(const struct ssh *ssh);
 
-/* Does the node take commands of a few hundred bytes only? So it is with Dropbear, and with login
- * shells that read longer ones in their own way, as was found out on this session. */
+/* Dropbear takes commands of a few thousand bytes only. */
 bool ssh_takes_short_commands(const struct ssh *ssh);
-void ssh_set_short_commands(struct ssh *ssh);
 bool ssh_uses_sudo(const struct ssh *ssh);
 
 /* The IP addresses of the node and of this machine, each in `size` bytes; "": not known. */
@@ -84,6 +86,11 @@ struct ssh_channel_ops {
 /* Run a command on a ready session. NULL: not ready, too many channels, or out of memory. */
 struct ssh_channel *ssh_exec(struct ssh *ssh, const char *command,
                              const struct ssh_channel_ops *ops, void *data);
+
+/* Likewise, but the channel is a TCP connection that the server makes. If that just ends, the text
+ * of on_end is "". */
+struct ssh_channel *ssh_forward(struct ssh *ssh, const char *host, uint16_t port,
+                                const struct ssh_channel_ops *ops, void *data);
 
 /* Has it begun? The server may have no room for it (MaxSessions): it waits then. */
 bool ssh_channel_is_open(const struct ssh_channel *channel);

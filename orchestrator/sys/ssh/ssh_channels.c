@@ -85,9 +85,13 @@ static void request_channel(struct ssh_channel *channel)
         ssh_channel_free(channel);
         return;
     }
-    channel->handle = libssh2_channel_open_session(ssh->session);
+    bool forwards = channel->forward_port != 0;
+    channel->handle = forwards ? libssh2_channel_direct_tcpip(ssh->session, channel->command,
+                                                              channel->forward_port)
+                               : libssh2_channel_open_session(ssh->session);
     if (channel->handle != NULL) {
-        channel->phase = CHANNEL_EXEC;
+        channel->phase = forwards ? CHANNEL_OPEN : CHANNEL_EXEC;
+        ssh->has_progressed |= forwards;
         return;
     }
     int problem = libssh2_session_last_errno(ssh->session);
@@ -169,7 +173,7 @@ static bool read_streams(struct ssh_channel *channel)
  * channel (RFC 4254, 6.10 and 5.3). */
 static bool is_over(struct ssh_channel *channel)
 {
-    if (channel->phase != CHANNEL_ENDED || channel->is_abandoned)
+    if (channel->phase != CHANNEL_ENDED || channel->is_abandoned || channel->forward_port != 0)
         return true;
     if (libssh2_channel_wait_closed(channel->handle) != LIBSSH2_ERROR_EAGAIN)
         return true;
@@ -330,6 +334,15 @@ struct ssh_channel *ssh_exec(struct ssh *ssh, const char *command,
     }
     ssh->channels[place] = channel;
     timer_start(ssh->kick, 0, 0);
+    return channel;
+}
+
+struct ssh_channel *ssh_forward(struct ssh *ssh, const char *host, uint16_t port,
+                                const struct ssh_channel_ops *ops, void *data)
+{
+    struct ssh_channel *channel = ssh_exec(ssh, host, ops, data);
+    if (channel != NULL)
+        channel->forward_port = port;
     return channel;
 }
 

@@ -1,10 +1,12 @@
 /* The size of each block stands in front of it. */
 #include "orchestrator/sys/ssh/ssh_memory.h"
 
+#include "orchestrator/base/text.h"
 #include "orchestrator/sys/ssh/ssh_hello.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 
 union block {
@@ -34,12 +36,28 @@ static void *allocate(size_t size, void **abstract)
     return resize(NULL, size, abstract);
 }
 
+/* PAM says in a banner why it refuses an account (RFC 4252, 5.4). During a login by key, libssh2
+ * offers no way to read that message, but leaves it in its queue until the session is freed. */
+static void note_banner(struct ssh_memory *memory, const unsigned char *bytes, size_t size)
+{
+    enum { USERAUTH_BANNER = 53, HEAD_SIZE = 5, LANGUAGE_SIZE = 4 };
+    if (size < HEAD_SIZE + LANGUAGE_SIZE || bytes[0] != USERAUTH_BANNER || bytes[1] != 0 ||
+        bytes[2] != 0)
+        return;
+    size_t length = (size_t)bytes[3] << 8 | bytes[4];
+    const char *text = (const char *)bytes + HEAD_SIZE;
+    if (length <= size - HEAD_SIZE - LANGUAGE_SIZE && memchr(text, '\0', length) == NULL)
+        text_sanitize(memory->banner, SSH_BANNER_SIZE, text, length);
+}
+
 static void give_back(void *bytes, void **abstract)
 {
     struct ssh_memory *memory = *abstract;
     if (bytes == NULL)
         return;
     union block *block = (union block *)bytes - 1;
+    if (memory->banner != NULL)
+        note_banner(memory, bytes, block->size - sizeof(*block));
     memory->size -= block->size;
     free(block);
 }

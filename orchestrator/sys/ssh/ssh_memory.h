@@ -11,10 +11,14 @@
 
 enum { SSH_MEMORY_MAX = 32 << 20 }; /* all channels with full windows need 18 MB */
 
+enum { SSH_BANNER_SIZE = 200 };
+
 struct ssh_memory {
     size_t size;
-    bool is_full;     /* something was refused: end the session */
-    bool is_drained;  /* The socket was empty, and is not read until the owner clears this. */
+    bool is_full;    /* something was refused: end the session */
+    bool is_drained; /* The socket was empty, and is not read until the owner clears this. */
+    char *
+        banner; /* If it is set, it gets the last banner that is freed, in SSH_BANNER_SIZE bytes. */
     struct buf hello; /* what the server says, as long as there is room; close it */
 };
 

@@ -29,6 +29,11 @@ enum channel_call { CALL_NONE, CALL_WRITE, CALL_READ, CALL_READ_ERROR, CALL_WAIT
 
 struct address_search;
 
+struct ssh_way {                      /* to a node, in place of a TCP connection of its own */
+    int (*dial)(struct ssh_way *way); /* Returns a socket, or -1. It replaces the previous one. */
+    void (*free)(struct ssh_way *way);
+};
+
 struct ssh_channel {
     struct ssh *ssh;
     LIBSSH2_CHANNEL *handle;
@@ -36,7 +41,8 @@ struct ssh_channel {
     enum channel_call stopped; /* this call has to be repeated before any other */
     const struct ssh_channel_ops *ops;
     void *data;
-    char *command;
+    char *command;         /* or the host of a forwarding */
+    uint16_t forward_port; /* 0: It runs a command. */
     struct buf input;
     bool is_requested; /* OPENING: the server was asked, and has not answered */
     bool is_abandoned; /* by its owner: close it without callbacks */
@@ -46,13 +52,16 @@ struct ssh {
     struct loop *loop;
     const struct ssh_ops *ops;
     void *data;
-    char host[256], user[64];
+    char host[SSH_HOST_SIZE], user[SSH_USER_SIZE];
     uint16_t port;
     int64_t login_ms; /* 0: The first deadline stays. */
     bool was_unanswered;
     int early_acks; /* See acknowledge_early. */
     void *key;
     size_t key_size;
+    char *certificate; /* NULL: There is none. */
+    bool is_certificate_refused;
+    struct ssh_way *jump; /* NULL: The connection is direct. */
     char *known_hosts;
     size_t known_hosts_size;
     struct known_key *known_keys; /* of this host */
@@ -77,5 +86,12 @@ struct ssh {
     int64_t full_until_ms; /* the server refused another channel: none is opened before */
     bool has_progressed;   /* something was read or opened: look at all channels again */
 };
+
+/* Like ssh_connect, but params->jump is not read. The session owns `jump`, which may be NULL. */
+struct ssh *ssh_open(struct loop *loop, const struct ssh_params *params, struct ssh_way *jump,
+                     const struct ssh_ops *ops, void *data);
+
+/* Ends the session, and tells its channels and its owner. */
+void ssh_fail(struct ssh *ssh, int err, const char *text);
 
 #endif
