@@ -349,7 +349,13 @@ int check_config(const struct ctl *ctl);
 int show_config(const struct ctl *ctl);
 int diff_config(const struct ctl *ctl);
 int apply_config(const struct ctl *ctl);
-int apply_config_on(const struct ctl *ctl, const char *base); /* only if that digest is active */
+struct config_draft { /* A changed file, which takes its place only once the user has agreed. */
+    const struct conf_part *part;
+    bool (*put_in_place)(void *data);
+    void *data;
+};
+/* Applies only if the digest `base` is active. Both may be NULL. */
+int apply_config_on(const struct ctl *ctl, const char *base, const struct config_draft *draft);
 int pull_config(const struct ctl *ctl);
 /* For commands that change the files. Where this fails, they find the files outdated. */
 void pull_config_if_unedited(const struct ctl *ctl);

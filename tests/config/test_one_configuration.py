@@ -2,6 +2,9 @@
 """Three real controllers share their files and tokens. The cases build on each other. Run from the build directory."""
 import json
 import os
+import pty
+import signal
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -100,6 +103,9 @@ def pull_keeps_local_settings_and_removes_what_is_gone(cluster):
     claim(not os.path.exists(c3.path("conf.d/mine.conf")) and "mine" in c3.read(".replaced/conf.d/mine.conf"), "lost")
     claim(c3.read("conf.d/own.conf").strip() == 'history : { keep = "30d"; };', c3.read("conf.d/own.conf"))
     claim("up to date" in c3.ctl("config", "pull"), "a second pull has changed something")
+    c3.write("conf.d/mine.conf", node("other"))
+    c3.ctl("config", "pull")
+    claim("mine" in c3.read(".replaced/conf.d/mine.conf.~1~"), "a later pull has overwritten the only copy")
     c1.write("ephor.conf", "broken { }" + c1.own_settings(), 0o644)
     c1.ctl("config", "pull")
     wait_for("all files are current", lambda: not any(row["file_differs"] for row in c1.view("status")["controllers"]))
@@ -122,6 +128,28 @@ def a_failed_edit_changes_nothing(cluster):
     said = c2.edit(f"EDITOR='sh {other}' {c1.ephorctl} -s {c1.socket} config edit conf.d/n3.conf --yes --no-failures\n"
                    f"echo '{node('n4')}' >$1", "conf.d/n4.conf", status=4)
     claim("in the meantime" in said and c2.nodes() == ["n1", "n2", "n3"], said)
+
+
+def an_interrupted_edit_changes_nothing(cluster):
+    c2 = cluster[1]
+    before = c2.read("conf.d/n2.conf")
+    c2.env["EDITOR"] = "sh " + c2.write("editor", f"echo '{node('unwanted')}' >$1")
+    terminal, other_end = pty.openpty()
+    edit = subprocess.Popen([c2.ephorctl, "-s", c2.socket, "config", "edit", "conf.d/n2.conf", "--no-failures"],
+                            env=c2.env, stdin=other_end, stdout=other_end, stderr=other_end)
+    os.close(other_end)
+    said = b""
+    while b"Apply it" not in said:
+        said += os.read(terminal, 4096)
+    edit.send_signal(signal.SIGKILL)
+    edit.wait()
+    os.close(terminal)
+    claim(b"nodes.unwanted" in said and c2.read("conf.d/n2.conf") == before, said.decode())
+
+
+def a_new_file_may_come_before_the_others(cluster):
+    cluster[1].edit(f"echo '{node('early')}' >$1", "conf.d/0.conf")
+    claim("early" in cluster[0].nodes(), "it was not applied")
 
 
 def a_rollback_has_its_files(cluster):
@@ -149,6 +177,14 @@ def a_token_works_everywhere_and_outlasts_its_controller(cluster):
     wait_for("all accept them", lambda: all(c.accepts(ann) and c.accepts(bob) for c in cluster))
     c1.write("tokens", made[0]["line"] + "\n")
     wait_for("all refuse the deleted one", lambda: not any(c.accepts(bob) for c in cluster))
+    eve = json.loads(c1.attempt("token", "new", "eve", "--out", c1.path("tokens"), "--json").stdout)["token"]
+    c3.write("ephor.local.conf", c3.own_settings().replace('read = "token"; tokens_file = "tokens";', ""), 0o644)
+    c3.ctl("config", "pull")
+    c3.stop()
+    c3.start()
+    wait_for("the others know of it", lambda: c2.accepts(eve))
+    c3.ctl("token", "revoke", "eve", "--all")
+    wait_for("all refuse the revoked one", lambda: not c1.accepts(eve) and not c2.accepts(eve))
     c1.stop()
     c3.stop()
     c2.stop()
@@ -160,5 +196,7 @@ with Controller() as one, Controller() as two, Controller() as three:
     run_cases([a_bundle_is_all_that_a_controller_needs, any_controller_edits_what_another_has_applied,
                an_outdated_file_is_no_problem, pull_keeps_local_settings_and_removes_what_is_gone,
                a_comment_is_a_change_and_a_reload_does_not_undo_it, a_failed_edit_changes_nothing,
-               a_rollback_has_its_files, files_that_do_not_work_here_are_not_written,
+               an_interrupted_edit_changes_nothing, a_rollback_has_its_files,
+               files_that_do_not_work_here_are_not_written,
+               a_new_file_may_come_before_the_others,
                a_token_works_everywhere_and_outlasts_its_controller], (one, two, three))

@@ -62,7 +62,7 @@ def an_override_is_part_of_the_policy(d):
 
 
 def the_name_of_a_node_attaches_a_check_also_next_to_services(d):
-    file = d.write("named.conf", """
+    file = d.write("named.conf", """name = "named"; local : { user = ""; };
         nodes : { n1 : { address = "127.0.0.1"; transport = "none"; }; };
         services : { web : { mode = "observe"; members = ( { node = "n1"; } ); }; };
         checks : { own : { command = [ "/bin/true" ]; apply = [ "n1" ]; failover = false; }; };""")
@@ -85,7 +85,7 @@ def one_file_restores_everything(d):
         db.execute("UPDATE backup_files SET bytes = x'00' WHERE name = 'archive.db'")
     claim("damaged" in d.ctl("cluster", "restore", d.path("damaged"), *where, status=1) and not home.exists(), "used")
     os.truncate(d.path("damaged"), os.path.getsize(backup) // 2)
-    claim("copy it again" in d.ctl("cluster", "restore", d.path("damaged"), *where, status=1), "wrong advice")
+    claim("copy it again" in (said := d.ctl("cluster", "restore", d.path("damaged"), *where, status=1)), said)
     d.ctl("cluster", "restore", backup, *where)
     claim((home / "link").read_text() == "s" * 40 and (home / "keys/secret").stat().st_mode & 0o777 == 0o640, "keys")
     claim(os.path.getsize(d.path("state/history/series.db")) > 0, "the graphs are lost")

@@ -162,8 +162,15 @@ static void include(struct load *load, const struct opened *includer, struct con
         load->part.place != NULL && access(load->part.place, F_OK) != 0 &&
         fnmatch(resolve(load->doc->arena, path), load->part.place, FNM_PATHNAME | FNM_PERIOD) == 0;
     if (err == 0) {
-        for (size_t i = 0; i < found.gl_pathc && !load->is_full; i++)
+        for (size_t i = 0; i < found.gl_pathc && !load->is_full; i++) {
+            /* The order counts for the policy, and has to be as when the part is in its place. */
+            if (adds_part &&
+                strcoll(load->part.place, resolve(load->doc->arena, found.gl_pathv[i])) < 0) {
+                read_file(load, load->part.place, includer, pattern);
+                adds_part = false;
+            }
             read_file(load, found.gl_pathv[i], includer, pattern);
+        }
         globfree(&found);
     } else if (err != GLOB_NOMATCH) {
         conf_issue(load->issues, pattern, NULL, "'%s': the directory cannot be read", quote);

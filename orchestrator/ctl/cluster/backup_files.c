@@ -339,8 +339,12 @@ static int read_rows(const char *backup, enum area area, struct restoring *r)
     sqlite3 *db = NULL;
     sqlite3_stmt *row = NULL;
     int err = store_file_read(backup, &db, r->e), rc = SQLITE_DONE;
-    if (err == ERR_OK && sqlite3_table_column_metadata(db, NULL, STORE_BACKUP_TABLE, NULL, NULL,
-                                                       NULL, NULL, NULL, NULL) == SQLITE_OK)
+    int found = err != ERR_OK ? SQLITE_ERROR
+                              : sqlite3_table_column_metadata(db, NULL, STORE_BACKUP_TABLE, NULL,
+                                                              NULL, NULL, NULL, NULL, NULL);
+    if (found == SQLITE_CORRUPT)
+        rc = found;
+    else if (found == SQLITE_OK) /* Earlier backups lack the table. */
         rc = sqlite3_prepare_v2(db, "SELECT " COLUMNS " FROM " STORE_BACKUP_TABLE " ORDER BY rowid",
                                 -1, &row, NULL);
     while (err == ERR_OK && row != NULL && (rc = sqlite3_step(row)) == SQLITE_ROW) {

@@ -79,13 +79,16 @@ void print_pauses(const json_t *cluster, bool is_brief)
 static void print_controllers(const json_t *status, bool is_wide)
 {
     const json_t *cluster = json_object_get(status, "cluster");
-    const char *leader = json_text(cluster, "leader"), *stray = "";
+    const char *leader = json_text(cluster, "leader");
+    char stray[256] = "";
     const json_t *quorum = json_object_get(cluster, "quorum");
     size_t there = 0, count = json_array_size(json_object_get(status, "controllers"));
     FOR_EACH_JSON (controller, json_object_get(status, "controllers")) {
         there += json_flag(controller, "there");
+        size_t used = strlen(stray);
         if (json_flag(controller, "file_differs"))
-            stray = json_text(controller, "name");
+            text_format(stray + used, sizeof(stray) - used, "%s%s", used == 0 ? "" : ", ",
+                        json_text(controller, "name"));
     }
     printf("leader %s", leader[0] != '\0' ? leader : "none");
     if (is_wide)

@@ -160,11 +160,16 @@ struct update {
     struct errbuf e;
 };
 
+/* An earlier copy may be all that is left of an edit, so it gets a number, as with cp(1). */
 static int keep_copy(struct update *u, const struct change *change)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], numbered[PATH_MAX];
     system_sibling(path, u->main, conf_arena_format(&u->arena, REPLACED_DIR "/%s", change->name));
-    unlink(path);
+    for (unsigned number = 1; access(path, F_OK) == 0; number++) {
+        text_format(numbered, sizeof(numbered), "%s.~%u~", path, number);
+        if (access(numbered, F_OK) != 0 && rename(path, numbered) != 0)
+            return err_set(&u->e, ERR_IO, "cannot rename %s: %s", path, strerror(errno));
+    }
     return system_create(path, 0600, &change->old, &u->e);
 }
 

@@ -86,7 +86,8 @@ int64_t report_changes(const struct ctl *ctl, const Ephor__Policy *old, const Ep
 struct sides {
     json_t *config; /* what the API says of it */
     const char *path;
-    bool is_daemons; /* the file is the one that ephord reads */
+    const struct config_draft *draft; /* NULL: The files are as ephord would read them. */
+    bool is_daemons;                  /* the file is the one that ephord reads */
     struct conf *conf;
     struct conf_report report;
     enum policy_form form; /* The daemon expands the file to this form. */
@@ -114,7 +115,10 @@ static enum policy_form find_daemons_form(const struct ctl *ctl, const json_t *c
 
 static int load_file(const struct ctl *ctl, struct sides *sides)
 {
-    conf_load(sides->path, &sides->conf, &sides->report);
+    if (sides->draft != NULL)
+        conf_load_part(sides->path, sides->draft->part, &sides->conf, &sides->report);
+    else
+        conf_load(sides->path, &sides->conf, &sides->report);
     if (sides->conf == NULL) {
         report_config(ctl, sides->path, NULL, &sides->report);
         return CTL_FAILED;
@@ -125,9 +129,9 @@ static int load_file(const struct ctl *ctl, struct sides *sides)
 }
 
 /* 0, or it was said what went wrong. Close in both cases. */
-static int open_sides(const struct ctl *ctl, struct sides *sides)
+static int open_sides(const struct ctl *ctl, const struct config_draft *draft, struct sides *sides)
 {
-    *sides = (struct sides){.conf = NULL};
+    *sides = (struct sides){.draft = draft};
     conf_report_init(&sides->report);
     int code = ctl_get(ctl, "/api/v1/config", &sides->config);
     if (code != CTL_OK)
@@ -301,7 +305,7 @@ static int print_diff(const struct ctl *ctl, const struct sides *sides)
 int diff_config(const struct ctl *ctl)
 {
     struct sides sides;
-    int code = open_sides(ctl, &sides) == CTL_OK ? print_diff(ctl, &sides) : DIFF_ERROR;
+    int code = open_sides(ctl, NULL, &sides) == CTL_OK ? print_diff(ctl, &sides) : DIFF_ERROR;
     close_sides(&sides);
     return code;
 }
@@ -351,6 +355,12 @@ static json_t *try_checks(const struct ctl *ctl, const struct sides *sides)
     return checks;
 }
 
+static bool is_agreed(const struct ctl *ctl, const struct sides *sides, bool differs)
+{
+    return (!differs || ask_yes(ctl, "Apply it on all controllers?")) &&
+           (sides->draft == NULL || sides->draft->put_in_place(sides->draft->data));
+}
+
 /* Without a difference it is applied all the same: ephord reads its local settings anew. */
 static int apply(const struct ctl *ctl, const struct sides *sides)
 {
@@ -359,7 +369,10 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     if (differs && !ctl->is_json)
         compare_sides(ctl, sides, NULL);
     print_warnings(ctl, sides);
-    uint32_t trial = differs ? try_file(ctl, sides, refusal, NULL) : 0;
+    /* ephord cannot read a draft, and judges it when it is applied. */
+    uint32_t trial = !differs               ? 0
+                     : sides->draft != NULL ? TRIAL_PASSED
+                                            : try_file(ctl, sides, refusal, NULL);
     if (trial == TRIAL_REFUSED) {
         out_error("%s", refusal);
         return CTL_REFUSED;
@@ -367,12 +380,11 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     json_t *answer = NULL, *failures = differs ? analyse_failures(ctl, sides) : NULL;
     json_t *checks = trial == TRIAL_PASSED ? try_checks(ctl, sides) : json_null();
     json_t *consequences = find_consequences(ctl, sides, differs);
-    if (differs && !ctl->is_json && is_outdated(sides))
+    if (differs && !ctl->is_json && sides->draft == NULL && is_outdated(sides))
         puts("THIS FILE IS OUTDATED: it contains an earlier policy, so this undoes later changes.");
-    int code =
-        differs && !ask_yes(ctl, "Apply it on all controllers?")
-            ? CTL_FAILED
-            : ctl_send(ctl, route_path(HANDLER_CONFIG_APPLY), make_body(ctl, sides), &answer);
+    int code = !is_agreed(ctl, sides, differs) ? CTL_FAILED
+                                               : ctl_send(ctl, route_path(HANDLER_CONFIG_APPLY),
+                                                          make_body(ctl, sides), &answer);
     if (code == CTL_OK) {
         json_object_set(answer, "failures", failures != NULL ? failures : json_null());
         json_object_set(answer, "checks", checks);
@@ -389,10 +401,10 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     return code;
 }
 
-int apply_config_on(const struct ctl *ctl, const char *base)
+int apply_config_on(const struct ctl *ctl, const char *base, const struct config_draft *draft)
 {
     struct sides sides;
-    int code = open_sides(ctl, &sides);
+    int code = open_sides(ctl, draft, &sides);
     if (code == CTL_OK && base != NULL && strcmp(base, sides.digest) != 0) {
         out_error("someone has changed the configuration in the meantime: repeat this command");
         code = CTL_REFUSED;
@@ -405,5 +417,5 @@ int apply_config_on(const struct ctl *ctl, const char *base)
 
 int apply_config(const struct ctl *ctl)
 {
-    return apply_config_on(ctl, NULL);
+    return apply_config_on(ctl, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define DRAFT_DIR ".drafts" /* Patterns of `include` do not match hidden names. */
@@ -72,7 +73,7 @@ static int pull(const struct ctl *ctl, const struct applied_files *files, const 
     }
     applying.operand_count = 1;
     applying.is_quiet = true;
-    return apply_config_on(&applying, files->digest);
+    return apply_config_on(&applying, files->digest, NULL);
 }
 
 int pull_config(const struct ctl *ctl)
@@ -122,7 +123,7 @@ struct edit {
     const char *main;
     char path[PATH_MAX], draft[PATH_MAX];
     struct buf old, fresh;
-    bool is_new;
+    bool is_new, is_in_place;
 };
 
 static int refuse_own_edits(const json_t *daemon)
@@ -219,21 +220,34 @@ static int refuse_if_overtaken(const struct ctl *ctl, const struct applied_files
     return code;
 }
 
-/* The draft is based on the active policy, so whatever it undoes is meant. */
-static int apply_draft(const struct ctl *ctl, const struct edit *edit, const char *base)
+/* A new file is as private as the main one. */
+static bool put_in_place(void *data)
 {
+    struct edit *edit = data;
+    struct errbuf e;
+    struct stat main;
+    mode_t mode = stat(edit->main, &main) == 0 ? main.st_mode & 0666 : 0600;
+    edit->is_in_place = (edit->is_new ? system_create(edit->path, mode, &edit->fresh, &e)
+                                      : system_replace(edit->path, &edit->fresh, &e)) == ERR_OK;
+    if (!edit->is_in_place)
+        out_error("%s", e.text);
+    return edit->is_in_place;
+}
+
+/* The draft is based on the active policy, so whatever it undoes is meant. */
+static int apply_draft(const struct ctl *ctl, struct edit *edit, const char *base)
+{
+    const struct conf_part part = {.path = edit->draft, .place = edit->path};
     struct ctl applying = *ctl;
     struct errbuf e;
     applying.operand_count = 1;
     applying.overwrites = true;
-    int err = edit->is_new ? system_create(edit->path, 0644, &edit->fresh, &e)
-                           : system_replace(edit->path, &edit->fresh, &e);
-    int code = err == ERR_OK ? apply_config_on(&applying, base) : CTL_FAILED;
-    if (err == ERR_OK && code != CTL_OK && edit->is_new)
+    int code = apply_config_on(&applying, base, &(struct config_draft){&part, put_in_place, edit});
+    if (code == CTL_OK || !edit->is_in_place)
+        return code;
+    if (edit->is_new)
         unlink(edit->path);
-    else if (err == ERR_OK && code != CTL_OK)
-        err = system_replace(edit->path, &edit->old, &e);
-    if (err != ERR_OK)
+    else if (system_replace(edit->path, &edit->old, &e) != ERR_OK)
         out_error("%s", e.text);
     return code;
 }

@@ -96,11 +96,16 @@ static bool compare(const struct ctl *ctl, const struct plan *plan, const struct
         follows = false;
     }
     for (const struct plan_url *url = plan->urls; url < plan->urls + plan->url_count; url++) {
-        if (has_entry(doc, "checks", "url", url->url))
+        char text[2 * ANSWER_SIZE];
+        if (has_entry(doc, "checks", "url", plan_url_setting(url, text)))
             continue;
+        char name[NAME_SIZE];
+        text_copy(name, sizeof(name), url->name);
+        for (int number = 2; conf_value_child(conf_doc_map(doc, "checks"), name) != NULL; number++)
+            text_format(name, sizeof(name), "%.40s-%d", url->name, number);
         out_error("%s has no check of %s: run 'ephorctl config edit', and add to the checks: %s : "
                   "{ url = \"%s\"; };",
-                  ctl->config, url->url, url->name, url->url);
+                  ctl->config, url->url, name, text);
         follows = false;
     }
     return follows;

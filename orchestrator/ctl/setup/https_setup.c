@@ -201,14 +201,26 @@ static void describe_site(const struct conf_local *local, struct https_site *sit
     text_copy(site->url, sizeof(site->url), local->page_url);
 }
 
+static const char *choose_file(const struct ctl *ctl, const struct conf *conf, char own[PATH_MAX])
+{
+    const struct conf_value *http = conf_doc_map(&conf->doc, "http");
+    return http == NULL ? system_sibling(own, ctl->config, CONF_LOCAL_FILE) : http->file->name;
+}
+
+struct conf *https_add_tokens_file(const struct ctl *ctl, const struct conf *conf)
+{
+    char own[PATH_MAX];
+    struct https_plan plan = {.file = choose_file(ctl, conf, own)};
+    add_edit(&plan, "tokens_file", "tokens");
+    fprintf(stderr, "%s gets http.tokens_file\n", plan.file);
+    return carry_out(ctl, &plan);
+}
+
 int https_set_up(const struct ctl *ctl, const char *host, struct conf **conf,
                  struct https_site *site)
 {
-    const struct conf_value *http = conf_doc_map(&(*conf)->doc, "http");
     char own[PATH_MAX];
-    struct https_plan plan = {.file = http == NULL
-                                          ? system_sibling(own, ctl->config, CONF_LOCAL_FILE)
-                                          : http->file->name};
+    struct https_plan plan = {.file = choose_file(ctl, *conf, own)};
     if (!make_plan(&plan, host, conf_local(*conf)))
         return CTL_USAGE;
     if (plan.count > 0) {

@@ -15,6 +15,9 @@ struct https_site {
 /* Loads ctl->config. Returns NULL after it has printed the errors. */
 struct conf *https_load_config(const struct ctl *ctl);
 
+/* Returns the configuration with that setting, or NULL after it has printed the error. */
+struct conf *https_add_tokens_file(const struct ctl *ctl, const struct conf *conf);
+
 /* Asks before a change, and then replaces *conf. `host` is the name or address by which others
  * reach this machine, or NULL for its host name. Returns an exit status. */
 int https_set_up(const struct ctl *ctl, const char *host, struct conf **conf,

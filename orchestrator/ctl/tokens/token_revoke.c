@@ -3,9 +3,11 @@
  * the work when it can, and the command can be repeated. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/config/config.h"
+#include "orchestrator/ctl/setup/https_setup.h"
 #include "orchestrator/ctl/setup/start.h"
 #include "orchestrator/ctl/setup/system.h"
 #include "orchestrator/ctl/tokens/token_file.h"
+#include "orchestrator/machine/policy/policy_message.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/pki/cluster_files.h"
 #include "orchestrator/sys/token.h"
@@ -269,6 +271,47 @@ static int report_result(const struct token_file *file, json_t *revoked, json_t 
     return CTL_OK;
 }
 
+/* Applying the active policy makes ephord read its local settings, also without systemd. */
+static void reload(const struct token_file *file)
+{
+    char digest[DIGEST_SIZE];
+    struct errbuf e;
+    struct ctl applying = file->ctl;
+    json_auto_t *daemon = ctl_ask(&file->ctl, "/api/v1/config", ELECTION_MS, &e);
+    policy_digest(conf_packed(file->conf), digest);
+    applying.operand_count = 1;
+    applying.is_quiet = true;
+    applying.is_json = false;
+    if (digest_matches(digest, json_text(daemon, "digest")))
+        apply_config_on(&applying, json_text(daemon, "digest"), NULL);
+    else
+        start_refresh(&file->ctl, file->conf, false);
+}
+
+/* A revocation reaches ephord through its file of tokens, which a new controller lacks. */
+static bool provide_file(struct token_file *file)
+{
+    if (file->conf == NULL)
+        pull_config_if_unedited(&file->ctl);
+    if (file->conf == NULL && token_file_load_config(file) != CTL_OK)
+        return false;
+    struct conf *conf = https_add_tokens_file(&file->ctl, file->conf);
+    if (conf == NULL)
+        return false;
+    conf_free(file->conf);
+    file->conf = conf;
+    text_copy(file->path, sizeof(file->path), conf_local(conf)->tokens_path);
+    int fd = token_file_lock(file->path, O_RDONLY);
+    if (fd < 0)
+        return false;
+    close(fd);
+    reload(file);
+    for (int64_t end_ms = now_mono_ms() + TOKEN_WAIT_MS;
+         !token_file_is_used(file) && now_mono_ms() < end_ms; token_file_ask(file))
+        usleep(POLL_MS * 1000);
+    return true;
+}
+
 static int revoke_named(struct token_file *file)
 {
     if (token_file_is_used(file) && token_file_await_reading(file) != CTL_OK)
@@ -278,11 +321,8 @@ static int revoke_named(struct token_file *file)
     if (revoked == NULL)
         return CTL_FAILED;
     json_auto_t *spared = add_foreign(file, revoked);
-    if (json_array_size(revoked) > 0 && file->path[0] == '\0') {
-        out_error("this controller has no http.tokens_file: run this on %s",
-                  json_text(json_array_get(revoked, 0), "controller"));
-        return CTL_REFUSED;
-    }
+    if (json_array_size(revoked) > 0 && file->path[0] == '\0' && !provide_file(file))
+        return CTL_FAILED;
     int code = json_array_size(revoked) == 0 ? CTL_OK : revoke_in(file, revoked);
     return code == CTL_OK ? report_result(file, revoked, spared) : code;
 }
