@@ -262,6 +262,11 @@ bool channel_is_open(const struct channel *channel)
     return channel->ssh == NULL || ssh_channel_is_open(channel->ssh);
 }
 
+bool channel_lacks_session(const struct channel *channel)
+{
+    return channel->ssh != NULL && ssh_channel_lacks_room(channel->ssh);
+}
+
 bool channel_send(struct channel *channel, const char *line)
 {
     struct buf text;

@@ -83,6 +83,7 @@ static inline const char *channel_explain_refusal(const char *why)
 
 /* Has the program begun, or does it wait for a free session on the node? */
 bool channel_is_open(const struct channel *channel);
+bool channel_lacks_session(const struct channel *channel); /* The node has refused it one. */
 
 /* Send a line (without \n). False: too much is waiting. */
 bool channel_send(struct channel *channel, const char *line);

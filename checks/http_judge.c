@@ -184,7 +184,10 @@ void http_judge_json(struct check_run *run, const struct http_wish *wish,
     double number = strtod(value, &end);
     bool is_number = end != value && *end == '\0';
     bool has_ranges = wish->warning[0] != '\0' || wish->critical[0] != '\0';
-    struct match match = {.wanted = wish->expect, .compare = match_equals};
+    /* No term equals a whole array or object, so a negated one would always hold. */
+    bool has_parts = match_is_list(wish->expect) && (value[0] == '[' || value[0] == '{');
+    struct match match = {.wanted = wish->expect,
+                          .compare = has_parts ? match_contains : match_equals};
     match_see(&match, value, strlen(value));
     bool is_cut = strlen(value) + UTF8_GROWTH + 2 >= sizeof(value) && match_is_list(wish->expect);
     if (match.has_given_up || is_cut)

@@ -17,7 +17,8 @@ static struct match_term read_term(const char *text, size_t size)
     struct match_term term = {.is_negated = size > 0 && text[0] == '!'};
     size_t signs = term.is_negated;
     term.is_pattern = size > signs && text[signs] == '~';
-    signs += term.is_pattern || (size > signs && text[signs] == '=');
+    if (term.is_pattern || (size > signs && text[signs] == '='))
+        signs++;
     term.text = text + signs;
     term.size = size - signs;
     return term;

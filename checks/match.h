@@ -10,6 +10,7 @@
 
 #include "orchestrator/base/err.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

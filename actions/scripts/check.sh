@@ -92,8 +92,9 @@ list_arguments() { # NAME
 }
 # A device stands for the file system on it. stat would measure /dev, which holds its name.
 measure_disks() { # PATH...
-    for path; do case $path in /dev/*) break ;; esac; path=''; done
-    [ -n "$path" ] || { $within stat -L -f -c '%S %b %f %a %c %d %n' -- "$@"; return; }
+    found=''
+    [ "$*" = / ] || found=$($within stat -L -c %F -- "$@" 2>/dev/null) || [ $? = 1 ] || return 124
+    case $found in *block*) ;; *) $within stat -L -f -c '%S %b %f %a %c %d %n' -- "$@"; return ;; esac
     status=0
     for path; do
         mount=$path

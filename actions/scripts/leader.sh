@@ -12,6 +12,7 @@ check_claim() {
     recall cluster
     if [ -n "$cluster" ] && [ -n "$found" ] && [ "${found%% *}" != "$cluster" ]; then
         claimed="it belongs to cluster ${found#* }; hand it over there: echo $cluster >$dir/handover"
+        [ ${#claimed} -lt 120 ] || claimed=${claimed##*; } # The controller would cut the command.
         recall handover
         [ -r "$dir/handover" ] || [ ! -e "$dir/handover" ] || claimed="cannot read $dir/handover as $(id -un)"
         [ "$found" != "$cluster" ] || claimed='' is_heir=yes

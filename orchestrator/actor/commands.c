@@ -11,6 +11,7 @@
 #include "orchestrator/actor/pending_order.h"
 #include "orchestrator/actor/positions.h"
 #include "orchestrator/actor/readiness.h"
+#include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/base/mask.h"
@@ -303,6 +304,21 @@ static void end_late(struct pending_order *pending)
                                : "");
 }
 
+/* With MaxSessions 2, the lease and the checks would keep both sessions for ever. Where another
+ * command has one, that becomes free by itself. */
+static void make_room(const struct pending_order *pending)
+{
+    struct actor_node *node = actor_find_node(pending->actor, pending->node);
+    if (node == NULL || node->remote_checks.channel == NULL ||
+        !channel_is_open(node->remote_checks.channel) || !channel_lacks_session(pending->channel))
+        return;
+    for (const struct pending_order *p = pending->actor->pending; p != NULL; p = p->next)
+        if (p->channel != NULL && channel_is_open(p->channel) && strcmp(p->node, node->name) == 0)
+            return;
+    remote_check_give_up(node, "a command needs its SSH session: raise MaxSessions to 4",
+                         REMOTE_CHECK_AGAIN_MS);
+}
+
 void commands_run(struct actor *actor)
 {
     int64_t now_ms = now_mono_ms();
@@ -315,6 +331,8 @@ void commands_run(struct actor *actor)
         if (pending->channel != NULL && !is_late) {
             if (pending->ready.is_received)
                 send_command(pending);
+            else
+                make_room(pending);
             continue;
         }
         struct actor_node *node = actor_find_node(actor, pending->node);

@@ -348,8 +348,7 @@ static void on_end(void *data, const char *text)
 static void give_up(struct actor_node *node)
 {
     if (!channel_is_open(node->inquiry.channel)) {
-        warn_of_silence(
-            node, "no SSH session is free, so no command can run: raise MaxSessions to 4", true);
+        warn_of_silence(node, "no SSH session is free: raise MaxSessions to 4", true);
         return;
     }
     channel_close(node->inquiry.channel);

@@ -69,15 +69,18 @@ def the_last_words_explain_a_refusal(d):
     d.stop()
 
 
-def too_few_sessions_are_a_problem(d):
-    d.configure(f"""ssh : {{ user = "{USER}"; port = {start_sshd(d, "MaxSessions 1")}; key = "key";
+def two_sessions_are_a_problem_but_enough(d):
+    d.configure(f"""ssh : {{ user = "{USER}"; port = {start_sshd(d, "MaxSessions 2")}; key = "key";
                              known_hosts = "known_hosts"; connect_timeout = "30s"; }};
         nodes : {{ n : {{ address = "127.0.0.1"; }}; }};
-        checks : {{ c : {{ command = [ "/bin/true" ]; via = "local"; }}; }};
-        services : {{ s : {{ members = ( {{ node = "n"; }} ); checks = [ "c" ]; restart = [ "/bin/true" ]; }}; }};""")
+        checks : {{ c : {{ command = [ "/bin/true" ]; via = "ssh"; interval = "1s"; }}; }};
+        services : {{ s : {{ members = ( {{ node = "n"; }} ); checks = [ "c" ];
+                            restart = [ "/bin/touch", "{d.path("restarted")}" ]; }}; }};""")
     d.start()
     wait_for(lambda: f"the status warns: {d.ctl('status', status=None)}",
              lambda: "MaxSessions" in json.dumps(d.view("status")["problems"]), every=0.5)
+    d.ctl("restart", "s", "--yes", status=None)
+    wait_for(lambda: f"the command runs: {d.log()[-1000:]}", lambda: os.path.exists(d.path("restarted")))
     d.stop()
 
 
@@ -115,4 +118,4 @@ with Daemon() as daemon:
         keygen(daemon, "-t", "ecdsa", "-N", "", "-f", name)
     run_cases([any_login_shell_and_profile_will_do, the_last_words_explain_a_refusal,
                a_certificate_replaces_authorized_keys, a_jump_host_leads_to_the_node,
-               the_daemon_jumps_with_a_certificate, too_few_sessions_are_a_problem], daemon)
+               the_daemon_jumps_with_a_certificate, two_sessions_are_a_problem_but_enough], daemon)

@@ -86,6 +86,7 @@ def statuses_bodies_and_values_take_terms(d):
     gives(d, CRITICAL, "'error' is in the body", f'{url}"; body = [ "leader", "!error" ];')
     gives(d, OK, "is leader", f'{url}"; json = "$.nodes[0].role"; expect = [ "follower", "leader" ];')
     gives(d, CRITICAL, "wanted not ~^lead", f'{url}"; json = "nodes[0].role"; expect = [ "!~^lead" ];')
+    gives(d, CRITICAL, "wanted not leader", f'{url}"; json = "nodes"; expect = [ "!leader" ];')
     gives(d, UNKNOWN, "4 KiB", f'{url}/long/9000"; json = "a"; expect = [ "!~DOWN" ];')
     gives(d, UNKNOWN, "must be absent", f'{url}/long/5000000"; body = [ "!DOWN" ];')
     gives(d, CRITICAL, "step 1: HTTP 200 in",
@@ -171,11 +172,13 @@ def a_device_stands_for_its_file_system(d):
     with open("/proc/self/mounts", encoding="utf-8") as file:
         mounts = [line.split()[:2] for line in file if line.startswith("/dev/") and os.path.exists(line.split()[0])]
     for device, mount in mounts[:1]:
-        said = on_node(d, "ok", f'type = "disk"; disks = [ "{device}", "{mount}" ];')
+        os.symlink(device, link := d.path("link"))
+        said = on_node(d, "ok", f'type = "disk"; disks = [ "{device}", "{mount}", "{link}" ];')
         claim(len(set(re.findall(r"is (\d+)% full", said))) == 1 and f"{device} is" in said, said)
     if os.geteuid() == 0 and subprocess.run(["mknod", f"/dev/shm/{d.work.name}", "b", "240", "9"]).returncode == 0:
         try:
-            said = on_node(d, "critical", f'type = "disk"; disks = [ "/dev/shm/{d.work.name}" ];')
+            os.symlink(f"/dev/shm/{d.work.name}", d.path("unmounted"))
+            said = on_node(d, "critical", f'type = "disk"; disks = [ "{d.path("unmounted")}" ];')
             claim("is not mounted" in said, said)
         finally:
             os.unlink(f"/dev/shm/{d.work.name}")

@@ -43,13 +43,14 @@ class Web(http.server.BaseHTTPRequestHandler):
 
 class Exchange(socketserver.StreamRequestHandler):
     def handle(self):
-        answers = {b"EHLO": "250-mail\r\n250 AUTH GSSAPI PLAIN", b"AUTH": "334 ", b"DATA": "354 go", b"QUIT": "221 bye"}
+        answers = {b"EHLO": "250-mail\r\n250 AUTH GSSAPI CRAM-MD5 PLAIN", b"DATA": "354 go", b"QUIT": "221 bye"}
         login, is_data = base64.b64encode(b"\0ann@shop.test\0sesame"), False
         self.wfile.write(b"220 mail\r\n")
         for line in self.rfile:
             is_data &= line != b".\r\n"
             if line.startswith(b"AUTH GSSAPI"):
                 return
+            answers[b"AUTH"] = "334 " if b"PLAIN" in line else "535 only hashes are stored"
             if not is_data:
                 answer = "235 ok" if line.strip() == login else answers.get(line[:4], "250 ok")
                 self.wfile.write(answer.encode() + b"\r\n")
@@ -80,7 +81,7 @@ def mattermost_gets_output_as_code(d):
     claim(text.startswith("````\n") and text.endswith("\n````") and "``` @channel" in text, text)
 
 
-def mail_passes_over_gssapi(d):
+def mail_finds_a_mechanism_that_works(d):
     port = serve(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Exchange))
     d.configure(f"""receivers : {{ r : {{ type = "email"; to = [ "ops@shop.test" ]; server = "smtp://127.0.0.1:{port}";
         secret = "{d.write("secret", "user=ann@shop.test" + os.linesep + "password=sesame")}"; }}; }};""")
@@ -145,6 +146,6 @@ def a_heuristic_may_forbid_fencing(d):
     claim(not os.path.exists(d.path("off")), "the node was switched off")
 
 
-run_cases([mattermost_gets_output_as_code, mail_passes_over_gssapi, metrics_name_their_tenant,
+run_cases([mattermost_gets_output_as_code, mail_finds_a_mechanism_that_works, metrics_name_their_tenant,
            a_source_survives_a_redirect_and_a_broken_file, the_end_of_a_downtime_repeats_a_check_without_failover,
            a_heuristic_may_forbid_fencing], each=Daemon)

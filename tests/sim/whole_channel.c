@@ -403,6 +403,11 @@ struct channel *channel_open(struct loop *loop, struct ssh *ssh, const char *nam
     return channel;
 }
 
+bool channel_lacks_session([[maybe_unused]] const struct channel *channel)
+{
+    return false;
+}
+
 bool channel_is_open(const struct channel *channel)
 {
     return channel->is_open;

@@ -253,6 +253,23 @@ TEST(a_replica_needs_its_primary)
     database_stop(replica, SIGQUIT);
 }
 
+TEST(a_primary_without_its_synchronous_standby_warns)
+{
+    struct question q;
+    pid_t primary = start_with_user(&q);
+    QUESTION(&q, "postgres", port_of(&q), "user=postgres",
+             "query=ALTER SYSTEM SET synchronous_standby_names = 'absent'");
+    ASSERT_OBSERVED(observe(&t.observe, &q.check), OK, "", "it answers");
+    QUESTION(&q, "postgres", port_of(&q), "user=postgres", "query=SELECT pg_reload_conf()");
+    ASSERT_OBSERVED(observe(&t.observe, &q.check), OK, "", "it answers");
+    QUESTION(&q, "postgres", port_of(&q), "user=ephor", "role=primary");
+    const struct observation *o = ask_with(&t, &q, "hush");
+    for (int i = 0; i < 1000 && o->state == EPHOR__STATE__STATE_OK; i++)
+        o = ask_with(&t, &q, "hush");
+    ASSERT_OBSERVED(o, WARNING, "threshold", "wait for a synchronous standby");
+    database_stop(primary, SIGQUIT);
+}
+
 /* Who is asked for a password has a place. */
 TEST(a_full_one_says_so)
 {

@@ -114,7 +114,9 @@ static int set_more(struct http_options *options, const struct http_request *req
     if (request->redirects_max > 0) {
         curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 0L); /* on_body sees the first status only */
         curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L);
-        curl_easy_setopt(easy, CURLOPT_MAXREDIRS, (long)request->redirects_max);
+        /* libcurl counts the answer to a challenge as a redirect. */
+        curl_easy_setopt(easy, CURLOPT_MAXREDIRS,
+                         (long)request->redirects_max + request->is_digest);
     }
     if (request->cookies != NULL || request->redirects_max > 0)
         is_set = is_set && set_cookies(easy, request->cookies == NULL ? "" : request->cookies);

@@ -224,7 +224,8 @@ static void set_tls(const struct smtp_call *call, bool is_plain)
 }
 
 /* Left alone, libcurl would choose GSSAPI, fail without a ticket, and try nothing else. */
-#define OLDER_MECHANISMS "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"
+#define PLAIN_MECHANISMS "AUTH=PLAIN;AUTH=LOGIN"
+#define OLDER_MECHANISMS PLAIN_MECHANISMS ";AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"
 #if LIBCURL_VERSION_NUM >= 0x074c00
 #define PASSWORD_MECHANISMS OLDER_MECHANISMS ";AUTH=SCRAM-SHA-1;AUTH=SCRAM-SHA-256"
 #else
@@ -281,6 +282,16 @@ static void hang_up(struct smtp_call *call)
     call->easy = NULL;
 }
 
+/* A server that stores only hashes may offer a challenge that it cannot verify. Callers give a
+ * password only with verified TLS, or for this machine. */
+static bool deserves_plain_login(const struct smtp_call *call)
+{
+    const char *offered = call->offered;
+    return (strcasestr(offered, "PLAIN") != NULL || strcasestr(offered, "LOGIN") != NULL) &&
+           (strcasestr(offered, "MD5") != NULL || strcasestr(offered, "NTLM") != NULL ||
+            strcasestr(offered, "SCRAM") != NULL);
+}
+
 /* RFC 3207, 4.2: encryption that is only offered and does not work is done without. */
 static void deliver(void *data)
 {
@@ -292,6 +303,12 @@ static void deliver(void *data)
         call->step = GREETING;
         call->code = 0;
         set_tls(call, true);
+        code = curl_easy_perform(call->easy);
+    }
+    if (code == CURLE_LOGIN_DENIED && deserves_plain_login(call)) {
+        call->step = GREETING;
+        call->code = 0;
+        curl_easy_setopt(call->easy, CURLOPT_LOGIN_OPTIONS, PLAIN_MECHANISMS);
         code = curl_easy_perform(call->easy);
     }
     note_result(call, code);

@@ -4,6 +4,8 @@
 
 #include "orchestrator/base/err.h"
 
+#include <stdbool.h>
+
 /* Is this a text without "#!"? Shells and Nagios run such a file with /bin/sh. */
 bool script_head_is_missing(const char *path);
 

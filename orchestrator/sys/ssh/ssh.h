@@ -94,6 +94,7 @@ struct ssh_channel *ssh_forward(struct ssh *ssh, const char *host, uint16_t port
 
 /* Has it begun? The server may have no room for it (MaxSessions): it waits then. */
 bool ssh_channel_is_open(const struct ssh_channel *channel);
+bool ssh_channel_lacks_room(const struct ssh_channel *channel); /* The server has said so. */
 
 /* Queue bytes for its standard input (also before it is open). False: over the limit. */
 bool ssh_write(struct ssh_channel *channel, const void *bytes, size_t size);

@@ -351,6 +351,11 @@ bool ssh_channel_is_open(const struct ssh_channel *channel)
     return !is_opening(channel);
 }
 
+bool ssh_channel_lacks_room(const struct ssh_channel *channel)
+{
+    return channel->phase == CHANNEL_OPENING && channel->ssh->full_until_ms != 0;
+}
+
 bool ssh_write(struct ssh_channel *channel, const void *bytes, size_t size)
 {
     if (buf_append(&channel->input, bytes, size) != ERR_OK)
