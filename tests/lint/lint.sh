@@ -166,7 +166,7 @@ own_rules() { # DIR
 }
 
 expect() { # RULE OUTPUT
-    if printf '%s\n' "$2" | grep -q "$1"; then
+    if grep -q "$1" <<<"$2"; then # With pipefail, a writer whose reader has left early would fail.
         echo "planted violation found: $1"
     else
         echo "planted violation NOT found: $1"
