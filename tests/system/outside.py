@@ -5,6 +5,7 @@ import json
 import os
 import socketserver
 import subprocess
+import tempfile
 import time
 
 from clients import in_background
@@ -19,6 +20,19 @@ CERTIFICATE, KEY = f"{FOLDER}/site.crt", f"{FOLDER}/site.key"
 Message = collections.namedtuple("Message", "at receiver title text items")
 
 
+def make_old_certificate(addresses):
+    """It has five days left. That is no reason for a warning if it is new, and only "openssl ca" can backdate."""
+    with tempfile.TemporaryDirectory() as work:
+        with open(f"{work}/ca.cnf", "w", encoding="utf-8") as file, open(f"{work}/index", "w", encoding="utf-8"):
+            file.write(f"[ca]\ndefault_ca=c\n[c]\ndatabase={work}/index\nnew_certs_dir={work}\nrand_serial=yes\n"
+                       f"serial={work}/serial\ndefault_md=sha256\npolicy=p\nx509_extensions=x\n[p]\n"
+                       f"commonName=supplied\n[x]\nbasicConstraints=critical,CA:TRUE\nsubjectAltName={addresses}\n")
+        call("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+             "-subj", f"/CN={NETWORK}.0", "-out", f"{work}/request", "-keyout", KEY)
+        call("openssl", "ca", "-batch", "-notext", "-config", f"{work}/ca.cnf", "-selfsign", "-keyfile", KEY,
+             "-in", f"{work}/request", "-startdate", "200101000000Z", "-days", "5", "-out", CERTIFICATE)
+
+
 class Outside:
     def __init__(self, machines, timeline):
         self.machines = {machine.name: machine for machine in machines}
@@ -26,8 +40,7 @@ class Outside:
         self.messages = []
         self.switched_off = []  # pairs of time and machine
         addresses = ",".join(f"IP:{address}" for address in (GATEWAY, *(m.address for m in machines)))
-        call("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "5",
-             "-subj", f"/CN={NETWORK}.0", "-addext", f"subjectAltName={addresses}", "-out", CERTIFICATE, "-keyout", KEY)
+        make_old_certificate(addresses)
         self.mail_server = subprocess.Popen(
             ["/usr/bin/python3", f"{HERE}/mail_server.py", GATEWAY, CERTIFICATE, KEY, MAIL_USER, SECRETS["mail"]],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)

@@ -249,9 +249,8 @@ void plan_write(const struct ctl *ctl, const struct plan *plan, struct buf *out)
     const struct usual_login usual = {plan->node_count > 0 ? plan->nodes[0].user : "root", 22,
                                       plan->nodes[0].uses_sudo};
     put_head(ctl, plan->only_monitors ? "monitoring" : plan->service, &usual, out);
-    buf_text(out,
-             "\n# Only plugins that ping get raw sockets, with which they could read all traffic.\n"
-             "defaults : { check : { raw_sockets = \"auto\"; }; };\n");
+    buf_text(out, "defaults : { check : { raw_sockets = \"auto\"; }; }; "
+                  "# Only plugins that ping can read traffic.\n");
     if (plan->node_count > 0) {
         buf_text(out,
                  "\n# Reached over SSH. Add one with: ephorctl node add NAME ADDRESS\nnodes : {\n");
