@@ -168,8 +168,9 @@ void http_judge_json(struct check_run *run, const struct http_wish *wish,
     char value[VALUE_SIZE], shown[VALUE_SIZE], text[RESULTS_OUTPUT_SIZE], *end;
     if (wish->path[0] == '\0' || run->observation.state != EPHOR__STATE__STATE_OK)
         return;
+    struct match match = {.wanted = wish->expect, .compare = match_equals};
     bool is_found =
-        json_value_find(answer->body, answer->body_size, wish->path, value, sizeof(value));
+        json_value_match(answer->body, answer->body_size, wish->path, value, sizeof(value), &match);
     text_copy(shown, sizeof(shown), value);
     mask_text_with_all(shown, wish->secrets, wish->secret_count);
     if (!is_found && answer->is_body_cut)
@@ -184,16 +185,8 @@ void http_judge_json(struct check_run *run, const struct http_wish *wish,
     double number = strtod(value, &end);
     bool is_number = end != value && *end == '\0';
     bool has_ranges = wish->warning[0] != '\0' || wish->critical[0] != '\0';
-    /* No term equals a whole array or object, so a negated one would always hold. */
-    bool has_parts = match_is_list(wish->expect) && (value[0] == '[' || value[0] == '{');
-    struct match match = {.wanted = wish->expect,
-                          .compare = has_parts ? match_contains : match_equals};
-    match_see(&match, value, strlen(value));
-    bool is_cut = strlen(value) + UTF8_GROWTH + 2 >= sizeof(value) && match_is_list(wish->expect);
-    if (match.has_given_up || is_cut)
-        check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported", "%s",
-                         is_cut ? "the value has more than 4 KiB; choose a part of it, or use body"
-                                : MATCH_GAVE_UP);
+    if (match.has_given_up)
+        check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported", "%s", MATCH_GAVE_UP);
     else if (!match_has_any(&match) || (has_ranges && !is_number))
         check_set_result(run, EPHOR__STATE__STATE_CRITICAL, "body", "%s is '%.200s', wanted %s",
                          wish->path, shown,

@@ -85,6 +85,37 @@ static void write_value(const json_t *json, char *value, size_t value_size)
     free(text);
 }
 
+/* An array or an object is a set of its parts. Programs differ in whether they write 1 or 1.0. */
+static void show_parts(const json_t *json, struct match *match)
+{
+    char text[KEY_SIZE];
+    const char *key;
+    const json_t *part;
+    if (json_is_string(json)) {
+        match_see(match, json_string_value(json), json_string_length(json));
+    } else if (json_is_array(json)) {
+        for (size_t i = 0; i < json_array_size(json); i++)
+            show_parts(json_array_get(json, i), match);
+    } else if (json_is_object(json)) {
+        json_object_foreach((json_t *)(uintptr_t)json, key, part) show_parts(part, match);
+    } else {
+        write_value(json, text, sizeof(text));
+        size_t size = strlen(text);
+        match_see(match, text, size);
+        if (size > 2 && strcmp(text + size - 2, ".0") == 0)
+            match_see(match, text, size - 2);
+    }
+}
+
+/* A single text is compared with an array or an object as a whole. */
+static void show(const json_t *json, const char *value, struct match *match)
+{
+    if (!match_is_list(match->wanted) && (json_is_array(json) || json_is_object(json)))
+        match_see(match, value, strlen(value));
+    else
+        show_parts(json, match);
+}
+
 bool json_value_is_query(const char *path)
 {
     static const char *const signs[] = {"[*]", "[?", "[]", "$..", ".*", " | ", "()"};
@@ -94,8 +125,8 @@ bool json_value_is_query(const char *path)
     return false;
 }
 
-bool json_value_find(const char *bytes, size_t size, const char *path, char *value,
-                     size_t value_size)
+bool json_value_match(const char *bytes, size_t size, const char *path, char *value,
+                      size_t value_size, struct match *match)
 {
     json_error_t error;
     json_t *root = foreign_json_read(bytes, size, JSON_DECODE_ANY, &error);
@@ -111,6 +142,14 @@ bool json_value_find(const char *bytes, size_t size, const char *path, char *val
         write_value(json, value, value_size);
     else
         text_format(value, value_size, "there is no '%.200s' in the body", path);
+    if (json != NULL && match != NULL)
+        show(json, value, match);
     json_decref(root);
     return json != NULL;
+}
+
+bool json_value_find(const char *bytes, size_t size, const char *path, char *value,
+                     size_t value_size)
+{
+    return json_value_match(bytes, size, path, value, value_size, NULL);
 }

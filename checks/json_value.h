@@ -2,6 +2,8 @@
 #ifndef CHECKS_JSON_VALUE_H
 #define CHECKS_JSON_VALUE_H
 
+#include "checks/match.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -10,6 +12,10 @@
  * it. */
 bool json_value_find(const char *bytes, size_t size, const char *path, char *value,
                      size_t value_size);
+
+/* Likewise, and the match sees the value, or each of its parts. */
+bool json_value_match(const char *bytes, size_t size, const char *path, char *value,
+                      size_t value_size, struct match *match);
 
 /* Does the path use a part of JSONPath or jq that selects several values or computes one? */
 bool json_value_is_query(const char *path);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HEAP_MAX_KIB = 16 << 10, STEPS_BETWEEN_CLOCKS = 64 };
+enum { HEAP_MAX_KIB = 16 << 10, STEPS_BETWEEN_CLOCKS = 256 };
 
 /* ---------------------------------------------------------------- terms */
 

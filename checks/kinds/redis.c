@@ -55,6 +55,17 @@ static const char *find(const char *info, const char *key)
     return NULL;
 }
 
+/* The section on keys has "expires=N" for each database. */
+static bool can_evict(const char *info, const char *policy)
+{
+    if (strncmp(policy, "volatile-", strlen("volatile-")) != 0)
+        return strncmp(policy, "noeviction", strlen("noeviction")) != 0;
+    for (const char *at = info; (at = strstr(at, ",expires=")) != NULL; at++)
+        if (at[strlen(",expires=")] != '0')
+            return true;
+    return false;
+}
+
 /* Returns why a master rejects writes, or NULL. Another server would have the same limits, so this
  * is no reason for a failover. */
 static const char *find_obstacle(const char *info)
@@ -64,7 +75,7 @@ static const char *find_obstacle(const char *info)
     const char *used = find(info, "used_memory"), *apart = find(info, "mem_not_counted_for_evict");
     if (good != NULL && good[0] == '0')
         return "it has fewer replicas than min-replicas-to-write";
-    if (policy == NULL || limit == NULL || used == NULL || strncmp(policy, "noeviction", 10) != 0)
+    if (policy == NULL || limit == NULL || used == NULL || can_evict(info, policy))
         return NULL;
     double counted = strtod(used, NULL) - (apart == NULL ? 0 : strtod(apart, NULL));
     return limit[0] != '0' && counted > strtod(limit, NULL) ? "it has reached maxmemory" : NULL;

@@ -295,6 +295,23 @@ static MYSQL_ROW ask_status(struct ephor_talk *talk, MYSQL *connection, MYSQL_RE
     return mysql_errno(connection) == SYNTAX_ERROR ? ask(talk, connection, query[1], result) : row;
 }
 
+/* Semi-synchronous replication is on until its timeout, which may be for ever. */
+static bool lacks_replica(struct ephor_talk *talk, MYSQL *connection)
+{
+    MYSQL_RES *result;
+    bool is_on = false, has_none = false;
+    MYSQL_ROW row = ask(talk, connection, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%s'", &result);
+    for (; row != NULL && mysql_num_fields(result) == 2; row = mysql_fetch_row(result)) {
+        if (row[0] == NULL || row[1] == NULL ||
+            (strstr(row[0], "_master_") == NULL && strstr(row[0], "_source_") == NULL))
+            continue;
+        is_on |= strstr(row[0], "_status") != NULL && strcmp(row[1], "ON") == 0;
+        has_none |= strstr(row[0], "_clients") != NULL && strcmp(row[1], "0") == 0;
+    }
+    forget(connection, result);
+    return is_on && has_none;
+}
+
 /* One that was promoted may keep a status in which nothing runs. */
 static void ask_role(struct ephor_talk *talk, MYSQL *connection)
 {
@@ -309,11 +326,15 @@ static void ask_role(struct ephor_talk *talk, MYSQL *connection)
     role.is_linked = row != NULL;
     for (; row != NULL && !mysql->gives_up; row = mysql_fetch_row(result))
         read_connection(result, row, &role);
-    if (mysql_errno(connection) != 0)
+    bool has_failed = mysql_errno(connection) != 0;
+    if (has_failed)
         judge_failure(talk, connection);
-    else
-        client_judge_role(talk, &role);
     mysql_free_result(result);
+    if (has_failed)
+        return;
+    role.lacks_standby = !role.is_replica && !role.is_read_only && !mysql->gives_up &&
+                         lacks_replica(talk, connection);
+    client_judge_role(talk, &role);
 }
 
 /* ---------------------------------------------------------------- the conversation */

@@ -15,15 +15,28 @@
 
 /* A replica that has applied all that came is not late, however long ago the last change was. After
  * a restart it receives from the beginning of a segment, and has applied more than that. */
-#define ROLE_QUERY                                                                                \
-    "SELECT pg_is_in_recovery(),"                                                                 \
-    " EXISTS (SELECT FROM pg_stat_wal_receiver WHERE pid IS NOT NULL),"                           \
-    " current_setting('transaction_read_only') = 'on' AND NOT pg_is_in_recovery(),"               \
-    " CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()" \
-    " THEN 0 ELSE extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) END,"   \
-    " current_setting('synchronous_standby_names') <> ''"                                         \
-    " AND current_setting('synchronous_commit') NOT IN ('off', 'local')"                          \
-    " AND NOT EXISTS (SELECT FROM pg_stat_replication)"
+#define LAG                                                                                      \
+    "CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()" \
+    " THEN 0 ELSE extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) END"
+
+/* That the user of the check may only read says nothing about other clients. */
+#define IS_READ_ONLY                                                                        \
+    "CASE WHEN current_setting('transaction_read_only') = 'on' AND NOT pg_is_in_recovery()" \
+    " THEN (SELECT source NOT IN ('user', 'database user') FROM pg_settings"                \
+    " WHERE name = 'default_transaction_read_only') ELSE false END"
+
+/* Only privileged users see the state of a standby, but all see its name. */
+#define LACKS_STANDBY                                                                       \
+    "(SELECT names <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local')" \
+    " AND coalesce(substring(names FROM '^ *(?:any|first)? *([0-9]+) *[(]')::int, 1) >"     \
+    " (SELECT count(*) FROM pg_stat_replication WHERE strpos(names, '*') > 0"               \
+    " OR strpos(names, '\"' || lower(application_name) || '\"') > 0"                        \
+    " OR lower(application_name) = ANY (regexp_split_to_array(names, '[[:space:],()]+')))"  \
+    " FROM lower(current_setting('synchronous_standby_names')) AS names)"
+
+#define ROLE_QUERY                                                                                 \
+    "SELECT pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver WHERE pid IS NOT NULL)," \
+    " " IS_READ_ONLY ", " LAG ", " LACKS_STANDBY
 
 enum { HASHINGS_MAX = 100000 }; /* a tenth of a second; PostgreSQL wants 4096 */
 enum hashing { FINE, NOT_YET, TOO_MUCH };

@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import needs  # noqa: E402
 from harness import Daemon, claim, free_port, run_cases, wait_for  # noqa: E402
 
+SUPPRESSIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab", "lsan.supp")
 USER = pwd.getpwuid(os.geteuid()).pw_name
 
 
@@ -114,6 +115,8 @@ def the_daemon_jumps_with_a_certificate(d):
 
 needs.require("sshd")
 with Daemon() as daemon:
+    # libssh2 loses memory in each ECDSA signature, and only the slow unwinder finds it behind libcrypto.
+    daemon.env["LSAN_OPTIONS"] = f"fast_unwind_on_malloc=0:print_suppressions=0:suppressions={SUPPRESSIONS}"
     for name in "host", "key", "ca":
         keygen(daemon, "-t", "ecdsa", "-N", "", "-f", name)
     run_cases([any_login_shell_and_profile_will_do, the_last_words_explain_a_refusal,

@@ -34,7 +34,8 @@ static void try_json(const char *path, const char *answer, size_t size)
     if ((strict != NULL && !json_equal(strict, whole)) || (size_t)error.position > size ||
         (first != NULL && error.position == 0))
         abort();
-    json_value_find(answer, size, path, value, sizeof(value));
+    struct match match = {.wanted = MATCH_TERM "1" MATCH_TERM "!x", .compare = match_equals};
+    json_value_match(answer, size, path, value, sizeof(value), &match);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -28,7 +28,7 @@ class Site(http.server.BaseHTTPRequestHandler):
         return said.get("response") == md5(md5("ann", "r", "sesame"), "n", md5("GET", self.path))
 
     def do_GET(self):
-        body = b'{"nodes": [{"role": "leader"}], "note": "no error"}'
+        body = b'{"nodes": [{"role": "leader"}], "note": "no error", "up": 1.0}'
         body = b'{"a": "%s DOWN"}' % (b"x" * int(self.path[6:])) if self.path.startswith("/long/") else body
         is_refused = self.path == "/digest" and not self.has_digest()
         self.send_response(401 if is_refused else int(self.path[1:]) if self.path[1:].isdigit() else 200)
@@ -87,7 +87,9 @@ def statuses_bodies_and_values_take_terms(d):
     gives(d, OK, "is leader", f'{url}"; json = "$.nodes[0].role"; expect = [ "follower", "leader" ];')
     gives(d, CRITICAL, "wanted not ~^lead", f'{url}"; json = "nodes[0].role"; expect = [ "!~^lead" ];')
     gives(d, CRITICAL, "wanted not leader", f'{url}"; json = "nodes"; expect = [ "!leader" ];')
-    gives(d, UNKNOWN, "4 KiB", f'{url}/long/9000"; json = "a"; expect = [ "!~DOWN" ];')
+    gives(d, CRITICAL, "wanted lead", f'{url}"; json = "nodes"; expect = [ "lead" ];')
+    gives(d, OK, "is 1.0", f'{url}"; json = "up"; expect = "1";')
+    gives(d, CRITICAL, "wanted not ~DOWN", f'{url}/long/9000"; json = "a"; expect = [ "!~DOWN" ];')
     gives(d, UNKNOWN, "must be absent", f'{url}/long/5000000"; body = [ "!DOWN" ];')
     gives(d, CRITICAL, "step 1: HTTP 200 in",
           f'{url}"; steps = ( {{ {url[15:]}"; status = "200,201"; body = [ "!error" ]; }} );')
@@ -193,7 +195,8 @@ def a_ping_is_as_slow_as_its_round_trip(d):
 def a_redis_that_takes_no_writes_is_not_ok(d):
     if not needs.have("redis-server"):
         return
-    for words, options in ("maxmemory", "--maxmemory 1"), ("min-replicas", "--min-replicas-to-write 1"):
+    for words, options in (("maxmemory", "--maxmemory 1"), ("min-replicas", "--min-replicas-to-write 1"),
+                           ("maxmemory", "--maxmemory 1 --maxmemory-policy volatile-lru")):
         port = free_port()
         d.spawn("redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", "", *options.split())
         path = configure(d, f'type = "redis"; port = {port};')

@@ -236,6 +236,10 @@ TEST(a_replica_needs_its_primary)
     pid_t replica = start_with_user(&of_replica, copy, NULL);
     QUESTION(&of_primary, "mysql", port_of(&of_primary), "user=ephor", "role=primary");
     ASSERT_OBSERVED(ask_with(&t, &of_primary, "hush"), OK, "", "is a primary");
+    tell(&of_primary, "SET GLOBAL rpl_semi_sync_master_enabled = ON");
+    QUESTION(&of_primary, "mysql", port_of(&of_primary), "user=ephor", "role=primary");
+    ASSERT_OBSERVED(ask_with(&t, &of_primary, "hush"), WARNING, "threshold", "commits wait");
+    tell(&of_primary, "SET GLOBAL rpl_semi_sync_master_enabled = OFF");
     snprintf(source, sizeof(source),
              "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=%u, MASTER_USER='root', "
              "MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos",

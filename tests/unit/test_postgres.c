@@ -76,6 +76,14 @@ static pid_t start_with_user(struct question *q)
     return pid;
 }
 
+/* Later tests use the same data. */
+static void reset_standby_names(struct question *q)
+{
+    QUESTION(q, "postgres", port_of(q), "user=postgres",
+             "query=ALTER SYSTEM RESET synchronous_standby_names");
+    ASSERT_OBSERVED(observe(&t.observe, &q->check), OK, "", "it answers");
+}
+
 TEST(a_stranger_is_answered)
 {
     struct question q;
@@ -232,6 +240,21 @@ TEST(a_replica_needs_its_primary)
     ASSERT_OBSERVED(observe_until_ok(&t.observe, &of_replica.check), OK, "", "is a replica");
     ck_assert_ptr_nonnull(strstr(t.observe.seen.o.perfdata, " lag=0s;;1000000"));
 
+    /* It is connected, but not the one that commits wait for; then it is. */
+    static const char *const settings[] = {
+        "query=ALTER SYSTEM SET synchronous_standby_names = 'other'",
+        "query=ALTER SYSTEM SET synchronous_standby_names = 'FIRST 1 (other, WalReceiver)'"};
+    for (int i = 0; i < 2; i++) {
+        QUESTION(&of_primary, "postgres", port_of(&of_primary), "user=postgres", settings[i]);
+        ASSERT_OBSERVED(observe(&t.observe, &of_primary.check), OK, "", "it answers");
+        kill(primary, SIGHUP);
+        QUESTION(&of_primary, "postgres", port_of(&of_primary), "user=ephor", "role=primary");
+        Ephor__State wanted = i == 0 ? EPHOR__STATE__STATE_WARNING : EPHOR__STATE__STATE_OK;
+        for (int tries = 0; ask_with(&t, &of_primary, "hush")->state != wanted; tries++)
+            ck_assert_int_lt(tries, 1000);
+    }
+    reset_standby_names(&of_primary);
+
     /* It receives from the beginning of a segment again, and has applied what was in it. */
     QUESTION(&of_primary, "postgres", port_of(&of_primary), "user=postgres",
              "query=CREATE TABLE after_copy ()");
@@ -258,7 +281,12 @@ TEST(a_primary_without_its_synchronous_standby_warns)
     struct question q;
     pid_t primary = start_with_user(&q);
     QUESTION(&q, "postgres", port_of(&q), "user=postgres",
-             "query=ALTER SYSTEM SET synchronous_standby_names = 'absent'");
+             "query=ALTER ROLE ephor SET default_transaction_read_only = on");
+    ASSERT_OBSERVED(observe(&t.observe, &q.check), OK, "", "it answers");
+    QUESTION(&q, "postgres", port_of(&q), "user=ephor", "role=primary");
+    ASSERT_OBSERVED(ask_with(&t, &q, "hush"), OK, "", "is a primary");
+    QUESTION(&q, "postgres", port_of(&q), "user=postgres",
+             "query=ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (absent, \"a b\")'");
     ASSERT_OBSERVED(observe(&t.observe, &q.check), OK, "", "it answers");
     QUESTION(&q, "postgres", port_of(&q), "user=postgres", "query=SELECT pg_reload_conf()");
     ASSERT_OBSERVED(observe(&t.observe, &q.check), OK, "", "it answers");
@@ -267,6 +295,7 @@ TEST(a_primary_without_its_synchronous_standby_warns)
     for (int i = 0; i < 1000 && o->state == EPHOR__STATE__STATE_OK; i++)
         o = ask_with(&t, &q, "hush");
     ASSERT_OBSERVED(o, WARNING, "threshold", "wait for a synchronous standby");
+    reset_standby_names(&q);
     database_stop(primary, SIGQUIT);
 }
 
