@@ -156,6 +156,8 @@ static void on_answer(struct actor_node *node, struct remote_check *remote_check
 {
     if (mark == '|') {
         keep(&remote_check->out, text);
+        if (remote_check->is_ended && !remote_check->out.failed) /* A busy node is still sending. */
+            remote_check->due_ms = now_mono_ms() + HELD_MS;
     } else if (mark == '!') {
         keep(&remote_check->err, text);
     } else if (mark == '^') {

@@ -62,6 +62,8 @@ static void on_line(void *data, const char *line)
         text_copy(answer->error, sizeof(answer->error), channel_explain_refusal(line + 2));
     else if (text_starts_with(line, "refused "))
         text_copy(answer->error, sizeof(answer->error), line);
+    if (answer->has_ended && !answer->out.failed && text_starts_with(line, "1|")) /* more follows */
+        timer_start(a->deadline, HELD_MS, 0);
     if (strcmp(line, "1.") == 0 || text_starts_with(line, "1?"))
         loop_stop(a->loop);
 }
