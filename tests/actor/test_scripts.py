@@ -1042,7 +1042,9 @@ def test_an_order_is_done_once(shell):
 
 
 def test_a_start_that_goes_on_is_spared(shell):
-    def restart(number, kind, seconds=600, key="web"):
+    web = f"web{os.getpid()}"  # Other tests start processes for "web" at the same time.
+
+    def restart(number, kind, seconds=600, key=web):
         command = f"setsid sleep {seconds} >/dev/null 2>&1 & echo $!; until grep -qs sleep /proc/$!/comm; do [ -e /proc/$! ] || break; done"
         return order(shell, 1, number, "sh", "-c", command, cluster=f"aa11 {kind}", key=key)
     pids = []
@@ -1056,7 +1058,7 @@ def test_a_start_that_goes_on_is_spared(shell):
         os.kill(pids[2], signal.SIGKILL)
         # The leftovers of earlier starts and the other service remain.
         wait_for("the process has ended", lambda: not is_running(pids[2]))
-        lines = order(shell, 1, 14, "true", cluster="aa11 spare 300")
+        lines = order(shell, 1, 14, "true", cluster="aa11 spare 300", key=web)
         claim(lines == ["exit 0"], f"a start that has ended was spared: {lines}")
     finally:
         for pid in filter(is_running, pids):

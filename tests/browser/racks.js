@@ -23,6 +23,7 @@ async function openOverview(page, stage) {
   await page.goto(stage.url);
   await page.waitForSelector("#live.on");
   await changeNode(page, stage, "first");
+  await waitFor("the browser reports that update", async () => patches.some(({ html }) => html.includes("first change")));
   patches.length = 0;
   return patches;
 }
@@ -39,7 +40,7 @@ async function updatesAreFew(page, stage) {
   await stage.do(...stage.nodes.map((node) => `rtt ${node} 2`));
   for (const word of ["second", "third", "fourth", "fifth"]) await changeNode(page, stage, word);
   const nodes = patches.filter(({ id }) => id.startsWith("node")).length;
-  claim(nodes <= 5, `five changes and new round-trip times cause ${nodes} updates`);
+  claim(nodes <= 5, `five changes and new round-trip times cause ${nodes} updates: ${patches.map(({ id }) => id).join()}`);
 }
 
 /** During an outage in a short history, uptime falls with every second. @param {Page} page @param {Racks} stage */
