@@ -37,6 +37,7 @@ void http_content_init(struct http_content *content, const struct http_answer *a
     if (size_max > 0 && text_starts_with(answer->body, "\x1f\x8b") &&
         gzip_unpack_some(answer->body, answer->body_size, &content->unpacked))
         use_body(&content->answer, &content->unpacked);
+    content->answer.is_body_cut |= size_max > 0 && content->unpacked.size >= size_max;
     content->undecoded = content->answer.body;
     content->undecoded_size = content->answer.body_size;
     if (size_max > 0 && http_page_decode(answer->content_type, content->undecoded,
@@ -102,12 +103,12 @@ static bool judge_body(struct check_run *run, const struct http_wish *wish,
     match_see(&match, content->undecoded, content->undecoded_size);
     if (content->decoded.size > 0) /* The declared character set may be wrong for a part. */
         match_see(&match, content->decoded.data, content->decoded.size);
-    if (match.has_given_up) {
+    bool has_all = match_has_all(&match, &failed);
+    if (match.has_given_up && (has_all || (failed.is_pattern && !failed.is_negated))) {
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported", "HTTP %d, but %s", status,
                          MATCH_GAVE_UP);
         return false;
     }
-    bool has_all = match_has_all(&match, &failed);
     bool is_unseen = content->answer.is_body_cut && match_has_negation(wish->body);
     if (has_all && is_unseen)
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "unsupported",
@@ -130,6 +131,14 @@ static bool judge_body(struct check_run *run, const struct http_wish *wish,
     return false;
 }
 
+/* With "!401", the user has said what that status means. */
+static bool is_named_as_failure(const char *wanted, int status)
+{
+    char term[sizeof(MATCH_TERM "!-2147483648")];
+    text_format(term, sizeof(term), MATCH_TERM "!%d", status);
+    return strstr(wanted, term) != NULL;
+}
+
 void http_judge_answer(struct check_run *run, const struct http_wish *wish,
                        const struct http_content *content)
 {
@@ -137,13 +146,14 @@ void http_judge_answer(struct check_run *run, const struct http_wish *wish,
     char duration[32];
     check_format_us(duration, sizeof(duration), answer->total_us);
     bool is_wanted = match_accepts_status(wish->status, answer->status);
-    const char *why = is_wanted ? NULL : refusal(wish, answer);
+    bool is_excusable = !is_wanted && !is_named_as_failure(wish->status, answer->status);
+    const char *why = is_excusable ? refusal(wish, answer) : NULL;
     if (why != NULL) {
         check_set_result(run, EPHOR__STATE__STATE_UNKNOWN, "refusal", "HTTP %d: %s", answer->status,
                          why);
         return;
     }
-    if (!is_wanted && answer->status == TOO_MANY_REQUESTS) {
+    if (is_excusable && answer->status == TOO_MANY_REQUESTS) {
         check_set_result(run, EPHOR__STATE__STATE_WARNING, "status",
                          "HTTP %d: it asks for fewer requests", answer->status);
         return;

@@ -85,19 +85,26 @@ static void write_value(const json_t *json, char *value, size_t value_size)
     free(text);
 }
 
-/* An array or an object is a set of its parts. Programs differ in whether they write 1 or 1.0. */
-static void show_parts(const json_t *json, struct match *match)
+/* Each value in an array or object has to be accepted, so this ends at the first one that is not.
+ * Programs differ in whether they write 1 or 1.0. */
+static bool show_parts(const json_t *json, struct match *match)
 {
     char text[KEY_SIZE];
     const char *key;
     const json_t *part;
+    for (size_t i = 0; i < json_array_size(json); i++)
+        if (!show_parts(json_array_get(json, i), match))
+            return false;
+    json_object_foreach((json_t *)(uintptr_t)json, key, part)
+    {
+        if (!show_parts(part, match))
+            return false;
+    }
+    if (json_is_array(json) || json_is_object(json))
+        return true;
+    match->found = 0;
     if (json_is_string(json)) {
         match_see(match, json_string_value(json), json_string_length(json));
-    } else if (json_is_array(json)) {
-        for (size_t i = 0; i < json_array_size(json); i++)
-            show_parts(json_array_get(json, i), match);
-    } else if (json_is_object(json)) {
-        json_object_foreach((json_t *)(uintptr_t)json, key, part) show_parts(part, match);
     } else {
         write_value(json, text, sizeof(text));
         size_t size = strlen(text);
@@ -105,6 +112,7 @@ static void show_parts(const json_t *json, struct match *match)
         if (size > 2 && strcmp(text + size - 2, ".0") == 0)
             match_see(match, text, size - 2);
     }
+    return match_has_any(match);
 }
 
 /* A single text is compared with an array or an object as a whole. */

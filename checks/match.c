@@ -115,8 +115,7 @@ int match_verify_term(const struct match_term *term, struct errbuf *e)
     size_t offset;
     if (term->size == 0)
         return err_set(e, ERR_INVALID,
-                       "has no text to compare; to require an empty one, write "
-                       "\"~^$\"");
+                       "has no text to compare; to require an empty one, write \"!~(?s).\"");
     if (!term->is_pattern)
         return ERR_OK;
     pcre2_code *code = compile(term, &error, &offset);
@@ -184,7 +183,7 @@ void match_see(struct match *match, const char *subject, size_t size)
     struct match_term term;
     const char *at = match->wanted;
     for (uint32_t bit = 1; bit != 0 && match_next(match->wanted, &at, &term); bit <<= 1) {
-        if ((match->found & bit) != 0 || match->has_given_up)
+        if ((match->found & bit) != 0 || (term.is_pattern && match->has_given_up))
             continue;
         if (term.is_pattern ? has_pattern(match, &term, subject, size)
                             : has_literal(match, &term, subject, size))

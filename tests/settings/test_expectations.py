@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks as people write them, run by ephorctl against real servers. Run from the build directory."""
+import gzip
 import hashlib
 import http.server
 import os
@@ -28,8 +29,9 @@ class Site(http.server.BaseHTTPRequestHandler):
         return said.get("response") == md5(md5("ann", "r", "sesame"), "n", md5("GET", self.path))
 
     def do_GET(self):
-        body = b'{"nodes": [{"role": "leader"}], "note": "no error", "up": 1.0}'
+        body = b'{"nodes": [{"role": "leader"}], "note": "no error", "up": 1.0, "parts": ["up", "down"]}'
         body = b'{"a": "%s DOWN"}' % (b"x" * int(self.path[6:])) if self.path.startswith("/long/") else body
+        body = gzip.compress(b"x" * 5000000 + b"DOWN") if self.path == "/packed" else body
         is_refused = self.path == "/digest" and not self.has_digest()
         self.send_response(401 if is_refused else int(self.path[1:]) if self.path[1:].isdigit() else 200)
         self.send_header("WWW-Authenticate", 'Digest realm="r", nonce="n"')
@@ -91,6 +93,12 @@ def statuses_bodies_and_values_take_terms(d):
     gives(d, OK, "is 1.0", f'{url}"; json = "up"; expect = "1";')
     gives(d, CRITICAL, "wanted not ~DOWN", f'{url}/long/9000"; json = "a"; expect = [ "!~DOWN" ];')
     gives(d, UNKNOWN, "must be absent", f'{url}/long/5000000"; body = [ "!DOWN" ];')
+    gives(d, UNKNOWN, "must be absent", f'{url}/packed"; body = [ "!DOWN" ];')
+    gives(d, CRITICAL, "wanted up", f'{url}"; json = "parts"; expect = [ "up" ];')
+    gives(d, OK, "parts is", f'{url}"; json = "parts"; expect = [ "up", "down" ];')
+    gives(d, CRITICAL, "wanted not 401", f'{url}/401"; status = [ "!401" ];')
+    gives(d, UNKNOWN, "simplify it", f'{url}/long/999999"; body = [ "!~x.*[0-9]" ];')
+    gives(d, CRITICAL, "'Welcome' is not", f'{url}/long/999999"; body = [ "!~x.*[0-9]", "Welcome" ];')
     gives(d, CRITICAL, "step 1: HTTP 200 in",
           f'{url}"; steps = ( {{ {url[15:]}"; status = "200,201"; body = [ "!error" ]; }} );')
 

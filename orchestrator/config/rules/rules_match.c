@@ -123,6 +123,8 @@ void conf_rules_match(struct conf_issues *issues, const struct conf_scope *check
 {
     const struct conf_value *path = conf_value_child(check->own, "json");
     check_expect(issues, check);
+    if (path != NULL)
+        warn_of_sign(issues, conf_value_child(check->own, "expect"));
     warn_of_sign(issues, conf_value_child(check->own, "body"));
     warn_of_sign(issues, conf_value_child(check->own, "arguments"));
     check_statuses(issues, conf_setting(check, "status"));
