@@ -272,7 +272,7 @@ json_t *make_planned_move(const json_t *status, const char *service, const char 
 /* Returns the member with the highest priority that is fit or active, or NULL. */
 const json_t *find_best_member(const json_t *service);
 
-/* Shows what becomes of the services on a node in maintenance, and asks, if any is active there. */
+/* Shows what maintenance does to the services, and asks, except for a node where none is active. */
 int ask_to_empty(const struct ctl *ctl);
 
 /* "2h" from now on, the next "22:00" of this machine's clock, or a date with a time. False: the

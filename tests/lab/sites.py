@@ -181,6 +181,9 @@ def a_drained_site_gets_its_database_back(lab):
     for site, text in (("west", "could not commit"), ("north", "there is no 'site/north'")):
         refused = sites.west.ctl("drain", "--site", site, "--yes", check=False)
         claim(refused.returncode != 0 and text in refused.stdout + refused.stderr, str(refused))
+    unasked = sites.west.ctl("drain", "--site", "east", check=False)
+    claim(unasked.returncode != 0 and "What will happen" in unasked.stdout and sites.service()["site"] == "east",
+          f"a site is drained without a question: {unasked}")
     sites.west.ctl("drain", "--site", "east", "--yes")
     claim(sites.service()["site"] == "west", "drain has not waited")
     sites.is_served_in("west")

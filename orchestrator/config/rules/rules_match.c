@@ -13,11 +13,12 @@ enum { STATUS_MIN = 100, STATUS_MAX = 599 };
 
 static bool is_valid(const struct conf_value *value)
 {
-    for (const struct conf_value *term = value == NULL ? NULL : value->first; term != NULL;
-         term = term->next)
+    if (value == NULL || value->is_bad)
+        return false;
+    for (const struct conf_value *term = value->first; term != NULL; term = term->next)
         if (term->is_bad)
             return false;
-    return value != NULL && !value->is_bad;
+    return true;
 }
 
 static bool is_list(const struct conf_value *value)
@@ -113,6 +114,15 @@ static void warn_of_sign(struct conf_issues *issues, const struct conf_value *va
                   value->text);
 }
 
+static void warn_of_query(struct conf_issues *issues, const struct conf_value *path)
+{
+    if (is_valid(path) && path->kind == CONF_STRING && json_value_is_query(path->text))
+        conf_warn(issues, path,
+                  "'%.80s' selects no single value: wildcards, filters and functions are taken as "
+                  "names; write a path such as \"nodes[0].role\" or \"nodes.length\"",
+                  path->text);
+}
+
 static void check_request(struct conf_issues *issues, const struct conf_value *request)
 {
     check_statuses(issues, conf_value_child(request, "status"));
@@ -123,8 +133,10 @@ void conf_rules_match(struct conf_issues *issues, const struct conf_scope *check
 {
     const struct conf_value *path = conf_value_child(check->own, "json");
     check_expect(issues, check);
-    if (path != NULL)
+    if (path != NULL) {
+        warn_of_query(issues, path);
         warn_of_sign(issues, conf_value_child(check->own, "expect"));
+    }
     warn_of_sign(issues, conf_value_child(check->own, "body"));
     warn_of_sign(issues, conf_value_child(check->own, "arguments"));
     check_statuses(issues, conf_setting(check, "status"));
@@ -134,9 +146,4 @@ void conf_rules_match(struct conf_issues *issues, const struct conf_scope *check
     check_request(issues, step);
     CONF_EACH_GROUP(step, conf_value_child(check->own, "logout"))
     check_request(issues, step);
-    if (is_valid(path) && path->kind == CONF_STRING && json_value_is_query(path->text))
-        conf_warn(issues, path,
-                  "'%.80s' selects no single value: wildcards, filters and functions are taken as "
-                  "names; write a path such as \"nodes[0].role\" or \"nodes.length\"",
-                  path->text);
 }

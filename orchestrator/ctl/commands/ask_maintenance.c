@@ -37,9 +37,9 @@ int ask_to_empty(const struct ctl *ctl)
     char encoded[QUERY_SIZE], query[QUERY_SIZE];
     text_format(query, sizeof(query), "allow_outage=%d&maintenance=%s", ctl->roll.allows_outage,
                 ctl_encode(encoded, sizeof(encoded), ctl->operands[0]));
-    bool is_used;
-    int code = find_services(ctl, &is_used);
-    if (code != CTL_OK || !is_used)
+    bool must_ask = text_starts_with(ctl->operands[0], SITE_PREFIX);
+    int code = must_ask ? CTL_OK : find_services(ctl, &must_ask);
+    if (code != CTL_OK || !must_ask)
         return code;
     if (!ctl->is_json)
         puts("What will happen:");
