@@ -79,13 +79,16 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
     wait_for("both name the port", lambda: all("the two cannot connect" in status_of(c) for c in cluster.all))
     lab.lab("break-service", 1)
     lab.client_reaches("n2", 60)
-    wait_for("c2 says that c1 decides", lambda: all(
-        text in status_of(cluster["c2"]) for text in ("Outdated data: c1 leads without", "7473")))
-    notice = wait_for("beacons do not silence c2", lambda: last_notice(lab, "c2", "c1 appears to lead alone"), 60)
-    claim("web" not in notice["text"], f"c2 judges by its outdated state: {notice}")
+    # c1 goes on alone, or leaves the service to c2 if its restart has failed before that.
+    alone, = wait_for("one goes on alone", lambda: [name for name in ("c1", "c2") if cluster[name].leads()])
+    other = "c2" if alone == "c1" else "c1"
+    wait_for("the other says who decides", lambda: all(
+        text in status_of(cluster[other]) for text in (f"Outdated data: {alone} leads without", "7473")))
+    notice = wait_for("beacons do not silence it", lambda: last_notice(lab, other, f"{alone} appears to lead alone"), 60)
+    claim("web" not in notice["text"], f"{other} judges by its outdated state: {notice}")
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)
-    wait_for("c2 notifies the end", lambda: last_notice(lab, "c2", "has a leader again"))
+    wait_for("it notifies the end", lambda: last_notice(lab, other, "has a leader again"))
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=25)

@@ -206,6 +206,7 @@ def two_promotions_from_one_place_are_told_apart(m):
     m.fails(2, to(3), "other WAL than n3 under the same timeline number")
     claim("confirming=0" in m.run(3, "position"), "n2 confirms commits")
     m.rejoin(3, 1)
+    m.wait_for_position(2, " 2@")  # It has none while it replays its own WAL after the restart.
     claim(identity(1) == identity(3) != identity(2) != [], "the positions do not show it")
 
     m.configure(2, "SET primary_conninfo = 'host=10.77.0.13'")
