@@ -206,6 +206,8 @@ def the_history_with_more_at_stake_wins(lab: Any) -> None:
     claim(problems_of(c1)["dropped decisions"]["state"] == "critical", "the loss is not critical")
     c2.ctl("cluster", "clear-dropped")
     wait_for("the problem ends", lambda: "dropped decisions" not in problems_of(c1))
+    wait_for("n2 is fit again", lambda: all(
+        m["fit"] or m["active"] for s in cluster.leader().json("status")["services"] for m in s["members"]))
     c2.ctl("switchover", "web", "--to", "n2", "--yes")
     cluster.service_is("n2")
     wait_for("the journal of the loser has both histories", lambda: all(
