@@ -176,7 +176,7 @@ static const struct standoff {
     int32_t own, other;
     enum phase phase;
     bool sees_failure, has_data, is_lost, is_filtered, is_deaf, lacks_carrier;
-    bool has_restart_failed, is_offline, is_outranked;
+    bool has_restart_failed, is_offline, is_outranked, is_leading;
 } standoffs[] = {
     {false, 1, 0, .phase = PHASE_STEADY},
     {false, 0, 1, .phase = PHASE_STEADY},
@@ -199,6 +199,9 @@ static const struct standoff {
     {true, 0, 1, .lacks_carrier = true},
     {true, 0, 1, .lacks_carrier = true, .has_data = true},
     {true, 1, 0, .lacks_carrier = true},
+    {false, 0, 1, .sees_failure = true, .is_leading = true},
+    {true, 0, 1, .sees_failure = true, .is_leading = true, .is_filtered = true},
+    {true, 0, 1, .lacks_carrier = true, .is_leading = true},
 };
 
 static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
@@ -211,6 +214,8 @@ static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
     core_service(b.core, 0)->phase = (uint8_t)row->phase;
     core_service(b.core, 0)->can_promote = row->has_data;
     core_vip(b.core, 0)->phase = row->is_lost ? VIP_LOST : VIP_HELD;
+    if (row->is_leading && row->is_filtered)
+        core_member(b.core, row->other)->verdict = STATE_CRITICAL;
     return give_way_after_ms(&(struct stalemate){.core = b.core,
                                                  .own = row->own,
                                                  .other = row->other,
@@ -218,6 +223,7 @@ static int64_t find_wait_ms(const struct standoff *row, bool goes_last)
                                                  .failed = &failed,
                                                  .reaches_holders = !row->is_filtered,
                                                  .is_outranked = row->is_outranked,
+                                                 .is_leading = row->is_leading,
                                                  .is_offline = row->is_offline,
                                                  .has_restart_failed = row->has_restart_failed,
                                                  .goes_last = goes_last});

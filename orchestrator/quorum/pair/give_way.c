@@ -50,11 +50,20 @@ static bool awaits_leader(const struct core *core, const struct service *s)
            (ledger_progress(s) < GOAL_SERVING && ledger_awaited(s) != COMMAND_HOOK);
 }
 
+/* The other controller could do no more there, and would begin with an outdated log. */
+static bool manages_other(const struct stalemate *s, int32_t member)
+{
+    int32_t node = core_member(s->core, member)->node;
+    return s->is_leading && !s->is_outranked && node == s->other &&
+           node_is_reached(core_node(s->core, node)) && !is_failing(s, member);
+}
+
 struct reasons {
     bool is_unfit, has_failed, is_stuck, could_serve;
 };
 
-/* Returns false if the service serves on a node that the other controller may not reach. */
+/* Returns false if the service serves on a node that the other controller may not reach, or if this
+ * one can run it on the other's node. */
 static bool note_service(const struct stalemate *s, int32_t i, struct reasons *found)
 {
     const struct core *core = s->core;
@@ -66,6 +75,8 @@ static bool note_service(const struct stalemate *s, int32_t i, struct reasons *f
     found->is_stuck |= is_moving;
     for (int32_t k = 0; k < service->member_count && !service->is_observed; k++) {
         int32_t member = service->member_first + k, node = core_member(core, member)->node;
+        if (!is_cut && manages_other(s, member))
+            return false;
         found->could_serve |= node == s->own && !is_cut && !is_failing(s, member);
         if (is_moving || !core_is_active(core, member))
             continue;
