@@ -3,7 +3,7 @@
 
 LINKS_EVERY_CS=100
 NETWORKS_MAX=256
-asked_links='' told_links='' links_at=0
+asked_links='' told_links='' links_at=0 link_watcher=''
 
 # Network managers often add the route to an interface's network themselves.
 list_networks() { # -> $networks, a list of DEVICE,NETWORK/METRIC
@@ -28,13 +28,38 @@ describe_links() { # the output of "ip -o link" on standard input
     done
 }
 
-report_links() {
-    [ -n "$asked_links" ] || return 0
-    now
-    [ -z "$told_links" ] || [ $((uptime - links_at)) -ge $LINKS_EVERY_CS ] || return 0
-    links_at=$uptime
+survey_links() { # -> $found
     list_networks
     found=links$("$ip" -o link show 2>/dev/null | describe_links)
-    [ "$found" = "$told_links" ] || say "$found"
-    told_links=$found
+}
+
+watch_links() {
+    exec 6>&- 7>&- 8<&-
+    while sleep 1 && kill -0 $$; do
+        survey_links
+        remember "links.$controller" "$found" || return
+    done
+}
+
+# On a busy node the programs of a survey can take longer than a lease lasts, so a holder leaves them to a job that
+# lasts as long as the loop. Without that job, as on a full disk, the loop runs them itself.
+report_links() {
+    [ -n "$asked_links" ] || return 0
+    if [ -z "$told_links" ] && [ -n "$link_watcher" ]; then # The question has changed.
+        { kill "$link_watcher" && wait "$link_watcher"; } 2>/dev/null
+    fi
+    if [ -n "$link_watcher" ] && is_running "$link_watcher"; then
+        recall "links.$controller"
+    else
+        link_watcher=''
+        now
+        [ -z "$told_links" ] || [ $((uptime - links_at)) -ge $LINKS_EVERY_CS ] || return 0
+        links_at=$uptime
+        survey_links
+    fi
+    [ -z "$found" ] || [ "$found" = "$told_links" ] || { say "$found"; told_links=$found; }
+    if [ -z "$link_watcher" ] && [ $named_count -gt 0 ] && remember "links.$controller" "$told_links"; then
+        in_background watch_links
+        link_watcher=$!
+    fi
 }
