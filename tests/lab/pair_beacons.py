@@ -84,7 +84,7 @@ def a_broken_service_moves_although_the_port_of_the_pair_is_closed(lab: Any) -> 
     other = "c2" if alone == "c1" else "c1"
     wait_for("the other says who decides", lambda: all(
         text in status_of(cluster[other]) for text in (f"Outdated data: {alone} leads without", "7473")))
-    notice = wait_for("beacons do not silence it", lambda: last_notice(lab, other, f"{alone} appears to lead alone"), 60)
+    notice = wait_for("it is not silenced", lambda: last_notice(lab, other, f"{alone} appears to lead alone"), 60)
     claim("web" not in notice["text"], f"{other} judges by its outdated state: {notice}")
     subprocess.run([*nft, "delete table inet closed"], check=True)
     await_pair(lab)
