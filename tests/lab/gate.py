@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-from lab import claim
+from lab import claim, wait_for
 from scenario import HASTY, scenario
 
 GATE, CONF = "/run/node/lib/gate", "/run/node/gate.conf"  # in the node's own folder
@@ -91,6 +91,7 @@ def a_gated_node_does_what_its_file_allows(lab):
     write(lab, 1, "gate.conf", restart)
     lab.lab("start-service", 1)
     lab.settled("n2")
+    wait_for("a restart that Ephor has tried meanwhile has ended", lambda: lab.service()["members"][0]["fit"])
     lab.ctl("failover", "web", "--to", "n1", "--yes")
     lab.in_journal(f"was not acquired by n1: this node's {CONF} has no line: {address}$")
     lab.client_reaches("n2")
