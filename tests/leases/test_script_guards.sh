@@ -102,7 +102,7 @@ stop_unit() { printf '%s\n' "$1" "$work/systemctl" stop | sh "$work/order"; }
 expect stop_unit "$good" idle "| stop"
 expect stop_unit "$good" idle "| --job-mode=ignore-dependencies stop" leaving=yes
 
-# Only the first report of links may keep a holder's loop waiting. This "ip" hangs while the file "stuck" exists.
+# Only a new question about links may keep a holder's loop waiting. This "ip" hangs while the file "stuck" exists.
 cat >"$work/ip" <<END
 #!/bin/sh
 while [ -e "$work/stuck" ]; do sleep 0.05; done
@@ -122,12 +122,14 @@ echo "20.00 0" >"$work/uptime"
 report_links
 rm "$work/stuck"
 until case \$told_links in *down*) ;; *) false ;; esac; do report_links; sleep 0.05; done
+asked_links=eth1 told_links=''
+report_links
 END
 } >"$work/links"
 reports_links() {
     answer=$(timeout 30 sh "$work/links" | tr '\n' ' ')
     rm -f "$work/stuck"
-    [ "$answer" = "links eth0,up,02:00:00:00:00:01 links eth0,down,02:00:00:00:00:01 " ]
+    [ "$answer" = "links eth0,up,02:00:00:00:00:01 links eth0,down,02:00:00:00:00:01 links " ]
 }
 check "a holder does not wait for a survey of its links" reports_links
 
