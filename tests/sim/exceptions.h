@@ -22,6 +22,9 @@
     X(HUNG_PROBE, "hung-probe", "ONE-HOLDER", \
       "Without beacons, a machine that hangs between its probe and the acquisition can add an " \
       "address that the other one has taken meanwhile.") \
+    X(NO_CARRIER, "no-carrier", "ONE-HOLDER", \
+      "A holder without a carrier answers no probe, so after both have gone on alone, both may " \
+      "have the address when its carrier returns.") \
     X(PAIR_PRIMARIES, "pair-primaries", "ONE-PRIMARY",                                             \
       "The controller next to the old primary then goes on extending its lease, so there can be "  \
       "two primaries until they meet again and a person chooses one.")                             \

@@ -59,5 +59,10 @@ done
 for seed in 10031009 11031578; do
     ./whole --servers 2 --scenario networks --seed $seed || exit 1
 done
+# A sole voter wins without having heard its rival; a winner restarts while the loser's leases last; the holder
+# has yet to receive its vote; a holder without a carrier keeps the address of another history (three seeds).
+for seed in 11124381 11151129 11134316 10017096 10037901 10050251; do
+    ./whole --servers 2 --scenario networks --seed $seed || exit 1
+done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -24,7 +24,10 @@ struct whole_forks {
     bool accepts_loss[FORKS_MACHINES]; /* A person has said so here; or see note_unaware. */
     bool was_stopped[FORKS_MACHINES];  /* The last run of its controller has ended in order. */
     bool was_split;
+    bool has_forked; /* Both have been sole voters at once. */
 
+    int64_t split_us;                    /* when the link was last split */
+    bool was_misled;                     /* The latest takeover has followed from that. */
     bool has_chosen;                     /* A person has chosen between the copies. */
     int64_t apart_us[2];                 /* when two holders of each address were last allowed */
     int64_t excused_us[EXCEPTION_COUNT]; /* until when each of those that last a while applies */

@@ -17,6 +17,7 @@
 #include <string.h>
 
 enum { YIELDS_US = 1000000, SERVES_US = 10000000 };
+enum { MISLEADS_US = 200000 }; /* from the last question of a takeover to its commit */
 
 /* ---- acts */
 
@@ -40,7 +41,11 @@ void whole_forks_note_takeover(struct whole_controller *c, uint16_t config)
 {
     char name[16];
     text_format(name, sizeof(name), "takeover %u", config);
-    c->whole->forks->takeovers |= note_act(c, name);
+    uint64_t act = note_act(c, name);
+    struct whole_forks *forks = c->whole->forks;
+    if ((forks->takeovers & act) == 0)
+        forks->was_misled = c->whole->world->now_us < forks->split_us + MISLEADS_US;
+    forks->takeovers |= act;
 }
 
 void whole_forks_note_fact(struct whole_controller *c, const struct whole_blob *bytes)
@@ -181,22 +186,22 @@ static bool is_unattended(const struct whole_controller *c)
     return c->server->state == SIM_CRASHED || c->host->is_hung || c->host->is_deaf;
 }
 
-/* Without its controller, a machine is only noticed by probes, which need the second cable. */
-static bool is_cut_off(const struct whole_controller *c)
+/* Such a holder answers neither clients nor probes, and only a line can take its address. */
+static bool is_stranded(const struct whole_controller *c)
 {
-    return c->host->is_unplugged ||
-           (c->host->lacks_link && is_unattended(c) && count_alone(c->whole) == 2);
+    return c->host->lacks_link && c->whole->forks->has_forked &&
+           (is_unattended(c) || c->whole->link.uses_second);
 }
 
 /* Without beacons, the controllers only hear each other through their port. Then both must have
- * gone on alone, except that without a gateway a keeper restores the web address after a boot. */
+ * gone on alone, except that without a gateway a keeper restores the web address after a boot, and
+ * that a split link makes the strict rule pass over a keeper. */
 static bool are_apart(const struct whole *whole, int32_t vip)
 {
     enum forks_tie_breaker kind = tie_breaker_of(whole);
     if (whole->link.is_split || kind == FORKS_BEACONS)
-        return whole->link.is_split || is_cut_off(&whole->controllers[1]) ||
-               is_cut_off(&whole->controllers[2]);
-    int needed = vip == FORKS_WEB && kind != FORKS_STRICT ? 1 : 2;
+        return whole->link.is_split || whole->nodes[0].is_unplugged || whole->nodes[1].is_unplugged;
+    int needed = (kind == FORKS_STRICT ? whole->forks->was_misled : vip == FORKS_WEB) ? 1 : 2;
     return whole->world->cut[1][2] && count_alone(whole) >= needed;
 }
 
@@ -211,6 +216,11 @@ void whole_forks_check_now(struct whole *whole)
 {
     struct whole_forks *forks = whole->forks;
     extend_excuse(whole, EXCEPTION_HUNG_PROBE, may_have_old_probe(whole), YIELDS_US);
+    forks->split_us = whole->link.is_split ? whole->world->now_us : forks->split_us;
+    forks->has_forked |= count_alone(whole) == 2;
+    extend_excuse(whole, EXCEPTION_NO_CARRIER,
+                  is_stranded(&whole->controllers[1]) || is_stranded(&whole->controllers[2]),
+                  YIELDS_US);
     for (int32_t v = 0; v < whole->profile.vips; v++) {
         if (are_apart(whole, v))
             forks->apart_us[v] = whole->world->now_us;
@@ -224,7 +234,8 @@ void whole_forks_check_now(struct whole *whole)
             continue;
         if (!whole_excuse(whole, EXCEPTION_PAIR_APART,
                           whole->world->now_us <= forks->apart_us[v] + YIELDS_US) &&
-            !is_excused(whole, EXCEPTION_HUNG_PROBE) && !is_excused(whole, EXCEPTION_UNATTENDED))
+            !is_excused(whole, EXCEPTION_NO_CARRIER) && !is_excused(whole, EXCEPTION_HUNG_PROBE) &&
+            !is_excused(whole, EXCEPTION_UNATTENDED))
             sim_broken(whole->world, "ONE-HOLDER", "both machines answer for v%d", v + 1);
         extend_excuse(whole, EXCEPTION_UNATTENDED,
                       is_unattended(&whole->controllers[1]) ||
@@ -371,6 +382,7 @@ static void on_look(struct whole_call *call)
     note_unaware(&whole->controllers[2]);
     if (is_reunited(whole) && whole_is_served(whole, FORKS_DATABASE))
         forks->accepts_loss[0] = forks->accepts_loss[1] = false;
+    forks->has_forked &= !is_reunited(whole);
     if (is_reunited(whole))
         adopt_writes(whole);
     whole_forks_watch(whole);

@@ -173,8 +173,11 @@ static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
 
 /* ---------------------------------------------------------------- losing */
 
+/* The previous run may have met another history a moment ago. */
 void abandon_open(struct quorum *q)
 {
+    if (lineage_newest(engine_members(q->engine)) != NULL)
+        beacon_note_doubt(&q->pair.beacons.view, now_mono_ms());
     q->pair.undo_since_ms = store_has_undo(q->pair.state_dir) ? now_mono_ms() : 0;
 }
 
@@ -198,19 +201,13 @@ static void await_winner(struct quorum *q, const struct engine_status *status)
 
 /* The leases of the abandoned history go on while the winner's log arrives. The loser, or a keeper
  * that has won, may lead right after that, and then has to probe like a sole voter. */
-static void expect_leftovers(struct pair *pair)
-{
-    pair->rival_ms = pair->beacons.view.doubted_ms = now_mono_ms();
-    pair->beacons.view.is_vacant = false;
-}
-
 void abandon_work(struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
     engine_set_weight(q->engine, find_claimed_weight(q, &status));
-    if (status.lost_index == 1 || (status.rival_weight != 0 && !q->is_leading))
-        expect_leftovers(&q->pair);
+    if (status.lost_index == 1 || status.rival_weight != 0)
+        beacon_note_doubt(&q->pair.beacons.view, now_mono_ms());
     if (q->pair.undo_since_ms != 0)
         await_winner(q, &status);
     if (status.rival_term == 0 || q->pair.rival_term != 0)

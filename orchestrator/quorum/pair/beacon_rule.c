@@ -40,6 +40,17 @@ static void forget_vacancy(struct beacon_view *view)
     view->vacant_probes = 0;
 }
 
+void beacon_note_doubt(struct beacon_view *view, int64_t now_ms)
+{
+    forget_vacancy(view);
+    view->doubted_ms = now_ms;
+}
+
+bool beacon_expects_leftovers(const struct beacon_view *view, int64_t now_ms)
+{
+    return view->doubted_ms != 0 && now_ms - view->doubted_ms <= LEFTOVER_MS;
+}
+
 static void end_run(struct beacon_view *view)
 {
     view->since_ms = view->gateway.silent_since_ms = 0;
@@ -58,7 +69,7 @@ void beacon_note_contact(struct beacon_view *view, int64_t contact_ms, int64_t x
     view->answered_ms = contact_ms > view->answered_ms ? contact_ms : view->answered_ms;
     view->outranked_ms = 0;
     view->has_listened = true;
-    view->is_vacant |= view->doubted_ms == 0 || contact_ms - view->doubted_ms > LEFTOVER_MS;
+    view->is_vacant |= !beacon_expects_leftovers(view, contact_ms);
 }
 
 /* Only the owner acquires addresses, so what it has found vacant stays so while it is heard. */
@@ -117,10 +128,8 @@ void beacon_note_received(struct beacon_view *view, const struct beacon *own,
         view->received_ms = now_ms;
         gateway_note_heard(&view->gateway, now_ms);
     }
-    if (other->rank == BEACON_OWNER) {
-        forget_vacancy(view);
-        view->doubted_ms = now_ms;
-    }
+    if (other->rank == BEACON_OWNER)
+        beacon_note_doubt(view, now_ms);
     if (is_own_leader || !outranks(other, own))
         return;
     end_run(view);

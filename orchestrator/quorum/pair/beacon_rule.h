@@ -54,6 +54,10 @@ struct beacon_probe {
     enum vacancy vacancy;
 };
 
+/* Another history may hold addresses now. That also concerns pairs without beacons. */
+void beacon_note_doubt(struct beacon_view *view, int64_t now_ms);
+bool beacon_expects_leftovers(const struct beacon_view *view, int64_t now_ms);
+
 void beacon_note_contact(struct beacon_view *view, int64_t contact_ms, int64_t x_ms);
 void beacon_note_probe(struct beacon_view *view, const struct beacon_probe *probe, int64_t x_ms);
 void beacon_note_received(struct beacon_view *view, const struct beacon *own,

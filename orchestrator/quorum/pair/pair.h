@@ -69,10 +69,9 @@ struct pair {
     Ephor__DroppedHistory *abandoned; /* the report of that history */
     Ephor__DroppedHistories *unreported; /* see dropped_file.h; NULL: there are none */
     bool misses_partner;                 /* It went on alone, and has not been linked since. */
-    bool was_accompanied;        /* It has had a second voter since its start or last hang. */
-    int64_t rival_ms;            /* when another history was last heard; 0: never */
-    bool keeps_undo, is_undoing; /* See store_undo for these three. */
-    int64_t undo_since_ms;       /* since when this run waits for the winner; 0: it does not */
+    uint64_t sure_term;                  /* up to which a sole voter knows that it has no rival */
+    bool keeps_undo, is_undoing;         /* See store_undo for these three. */
+    int64_t undo_since_ms; /* since when this run waits for the winner; 0: it does not */
     uint32_t partings_pending;
     bool is_return_proposed;
     struct history_request request;

@@ -135,7 +135,7 @@ static void watch_stalemate(struct quorum *q, const struct engine_status *status
             .reach = b->own_reach,
             .failed = find_failed_checks(q),
             .is_offline = q->connectivity.canaries > 0 && q->connectivity.canaries_up == 0,
-            .cannot_keep = roster_voters(m) == 2 && !roster_is_pair_for(m, q->controller),
+            .cannot_keep = !is_sole_voter(q) && !roster_is_pair_for(m, q->controller),
             .is_outranked = b->view.outranked_ms != 0,
             .is_leading = q->is_leading && is_sole_voter(q),
             .reaches_holders = q->pair.holds_reached > 0 && q->pair.holds_unreached == 0,

@@ -254,21 +254,23 @@ static bool has_hung(const struct quorum *q)
     return now_mono_ms() - q->clock_health.due_ms > HANG_MS;
 }
 
-/* A person may have let the other one take over while this machine was off, or the reverse. */
+/* A person may have let the other one take over while this machine was off, or the reverse. A sole
+ * voter gets a further term only from a start, or from another history. */
 bool takeover_may_have_rival(const struct quorum *q)
 {
     const Ephor__Membership *m = engine_members(q->engine);
     return (m->alone_wall_ms != 0 &&
-            (lineage_is_stale(m) || !q->pair.was_accompanied || has_hung(q))) ||
-           (q->pair.rival_ms != 0 && now_mono_ms() - q->pair.rival_ms < LEFTOVER_MS);
+            (lineage_is_stale(m) || q->term > q->pair.sure_term || has_hung(q))) ||
+           beacon_expects_leftovers(&q->pair.beacons.view, now_mono_ms());
 }
 
 void takeover_work(struct quorum *q)
 {
     struct engine_status status;
     engine_status(q->engine, &status);
-    q->pair.was_accompanied = !cluster_is_alone(q) || (q->pair.was_accompanied && !has_hung(q));
-    if (status.rival_weight != 0)
-        q->pair.rival_ms = now_mono_ms();
+    if (!cluster_is_alone(q))
+        q->pair.sure_term = UINT64_MAX;
+    else if (has_hung(q) || q->pair.sure_term == UINT64_MAX)
+        q->pair.sure_term = has_hung(q) ? 0 : status.term;
     take_over_by_fence(q);
 }
