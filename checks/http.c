@@ -19,6 +19,7 @@
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/sys/http/http_client.h"
 #include "orchestrator/sys/now.h"
+#include "orchestrator/sys/tls/tls_sessions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -161,6 +162,8 @@ static int start_call(struct http_run *http, const Ephor__Check *check, bool is_
         return err;
     if (http->session != NULL && http->session->is_logout)
         return http_start(&http->call, context->http, &request, on_logout, http, e);
+    request.may_resume =
+        check->interval_ms > 0 && check->interval_ms < TLS_SESSION_MS && is_idempotent(&request);
     if (check->keepalive && is_idempotent(&request)) {
         request.keepalive_s = HTTP_KEEPALIVE_S;
         request.drain_max = is_repetition ? 0 : DRAIN_MAX;

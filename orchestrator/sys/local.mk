@@ -17,6 +17,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/http/http_names.c orchestrator/sys/http/http_names.h \
 	orchestrator/sys/http/http_options.c orchestrator/sys/http/http_options.h \
 	orchestrator/sys/http/http_proxy.c orchestrator/sys/http/http_proxy.h \
+	orchestrator/sys/http/http_errors.c orchestrator/sys/http/http_errors.h \
 	orchestrator/sys/http/http_phases.c orchestrator/sys/http/http_phases.h \
 	orchestrator/sys/http/http_request.c \
 	orchestrator/sys/http/http_server.c orchestrator/sys/http/http_server.h \
@@ -86,6 +87,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/tls/tls_link.c orchestrator/sys/tls/tls_link.h \
 	orchestrator/sys/tls/tls_server.c orchestrator/sys/tls/tls_server.h \
 	orchestrator/sys/tls/tls_socket.c orchestrator/sys/tls/tls_socket.h \
+	orchestrator/sys/tls/tls_sessions.c orchestrator/sys/tls/tls_sessions.h \
 	orchestrator/sys/tls/tls_trust.c orchestrator/sys/tls/tls_trust.h \
 	orchestrator/sys/tls/tls_words.c orchestrator/sys/tls/tls_words.h
 libsys_a_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS) $(JOSE_CFLAGS) $(UV_CFLAGS) $(CURL_CFLAGS) $(SSH2_CFLAGS) $(NETTLE_CFLAGS) $(CAPNG_CFLAGS) $(MHD_CFLAGS) $(SSL_CFLAGS)

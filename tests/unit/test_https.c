@@ -1,4 +1,5 @@
 /* HTTP checks with TLS: who is trusted, and what the certificate shows. */
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/nginx_fixture.h"
 
@@ -158,7 +159,7 @@ TEST(certificate_age)
 }
 
 /* A resumed session shows no certificate, and would hide that it was replaced or revoked. */
-TEST(no_session_is_resumed)
+TEST(a_single_run_resumes_no_session)
 {
     Ephor__Check check = check_of("https", tls_port, "/resumed");
     char wanted[] = "resumed=.";
@@ -262,5 +263,85 @@ TEST(an_alert_may_come_after_the_answer)
     check = check_of("https", between, "/");
     ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
     ck_assert(wait_until(t.context.loop, has_fds, &fds, 10000));
+    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+}
+
+static char resumed[] = "resumed=r", in_full[] = "resumed=.";
+
+static const struct observation *expect_handshake(Ephor__Check *check, char *wanted)
+{
+    check->http_body = wanted;
+    const struct observation *o = observe(&t, check);
+    ASSERT_OBSERVED(o, OK, "", "HTTP 200");
+    return o;
+}
+
+TEST(a_frequent_check_resumes_for_half_a_minute)
+{
+    clock_use_idle();
+    Ephor__Check check = check_of("https", tls_port, "/resumed");
+    check.interval_ms = 5000;
+    check.tls_warning_days = 14;
+    expect_handshake(&check, in_full);
+    for (int round = 0; round < 2; round++) {
+        clock_advance(12000);
+        ck_assert_double_gt(perfdata_value(expect_handshake(&check, resumed), "certificate"), 29.9);
+    }
+    clock_advance(6000);
+    expect_handshake(&check, in_full);
+    check.interval_ms = 30000;
+    expect_handshake(&check, in_full);
+}
+
+TEST(a_session_is_not_for_other_demands)
+{
+    Ephor__Check check = check_of("https", strange_tls_port, "/");
+    check.interval_ms = 5000;
+    check.tls_verify = false;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    check.tls_verify = true;
+    snprintf(ca, sizeof(ca), "%s/replaced.pem", dir);
+    in_dir("cp b.pem replaced.pem");
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    in_dir("cp a.pem replaced.pem && touch -d yesterday replaced.pem");
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
+}
+
+static void relay(int client)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons(tls_port),
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct pollfd fds[] = {{client, POLLIN, 0}, {socket(AF_INET, SOCK_STREAM, 0), POLLIN, 0}};
+    char bytes[4096];
+    bool is_open = connect(fds[1].fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+    while (is_open && poll(fds, 2, -1) > 0) {
+        int from = fds[1].revents != 0 ? 1 : 0;
+        ssize_t size = read(fds[from].fd, bytes, sizeof(bytes));
+        is_open = size > 0 && write(fds[1 - from].fd, bytes, (size_t)size) == size;
+    }
+    close(fds[0].fd);
+    close(fds[1].fd);
+}
+
+/* The second connection is the first one that offers a session. */
+TEST(a_server_that_fails_to_resume_is_no_failure)
+{
+    uint16_t between;
+    int listener = listen_anywhere(&between);
+    pid_t pid = fork();
+    if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        relay(accept(listener, NULL, NULL));
+        close(accept(listener, NULL, NULL));
+        for (int i = 0; i < 3; i++)
+            relay(accept(listener, NULL, NULL));
+        _exit(0);
+    }
+    close(listener);
+    Ephor__Check check = check_of("https", between, "/resumed");
+    check.interval_ms = 5000;
+    for (int round = 0; round < 4; round++)
+        expect_handshake(&check, in_full);
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
 }

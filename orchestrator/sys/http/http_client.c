@@ -4,6 +4,7 @@
 #include "orchestrator/base/buf.h"
 #include "orchestrator/base/mask.h"
 #include "orchestrator/base/url.h"
+#include "orchestrator/sys/http/http_errors.h"
 #include "orchestrator/sys/http/http_names.h"
 #include "orchestrator/sys/http/http_options.h"
 #include "orchestrator/sys/http/http_phases.h"
@@ -15,9 +16,6 @@
 #include "orchestrator/sys/now.h"
 
 #include <curl/curl.h>
-#include <errno.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -32,6 +30,7 @@ struct http_client {
     struct http_sockets *sockets;
     struct http_names names;
     struct tls_trust *trust;
+    struct tls_sessions *sessions;
     struct http_call *spare[SPARE_MAX]; /* with their handles: making one costs more than a call */
     size_t spare_count;
     /* These serve an old libcurl: old_curl.h. */
@@ -56,6 +55,7 @@ struct http_call {
     void *data;
     struct http_steps steps;
     uint32_t keepalive_s;
+    int64_t end_ms;         /* of a call that may resume a TLS session */
     struct timer *deadline; /* NULL: libcurl keeps the time */
     LIST_ENTRY(http_call) link;
     struct name_wait *wait; /* libcurl gets the call when this has ended. */
@@ -126,48 +126,6 @@ static void remove_call(struct http_call *call)
 
 /* ------------------------------------------------------------------ the answer */
 
-static int err_of_connect(CURL *easy)
-{
-    long errno_value = 0;
-    curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &errno_value);
-    int err = err_from_errno((int)errno_value);
-    return err == ERR_OK ? ERR_REFUSED : err;
-}
-
-static int err_of_curl(const struct http_call *call, CURLcode code)
-{
-    switch ((int)code) {
-    case CURLE_OK:
-        return ERR_OK;
-    case CURLE_COULDNT_RESOLVE_HOST:
-    case CURLE_COULDNT_RESOLVE_PROXY:
-        return ERR_NOT_FOUND;
-    case CURLE_COULDNT_CONNECT:
-        return err_of_connect(call->easy);
-    case CURLE_OPERATION_TIMEDOUT: /* giving up on a name says nothing about the target */
-        return call->phases.phase == CLIENT_RESOLVING ? ERR_NOT_FOUND : ERR_TIMEOUT;
-    case CURLE_TOO_MANY_REDIRECTS:
-        return ERR_LIMIT;
-    case CURLE_PEER_FAILED_VERIFICATION:
-        return ERR_DENIED;
-    case CURLE_GOT_NOTHING:
-    case CURLE_SEND_ERROR:
-    case CURLE_RECV_ERROR:
-    case CURLE_PARTIAL_FILE:
-        return ERR_CLOSED;
-    case CURLE_UNSUPPORTED_PROTOCOL: /* of the URL, or what answers is no HTTP */
-        return call->phases.phase > CLIENT_CONNECTING ? ERR_PROTOCOL : ERR_INVALID;
-    case CURLE_URL_MALFORMAT:
-    case CURLE_SSL_CACERT_BADFILE:
-    case CURLE_SSL_CERTPROBLEM: /* our own one */
-        return ERR_INVALID;
-    case CURLE_OUT_OF_MEMORY:
-        return ERR_NOMEM;
-    default: /* TLS and HTTP that make no sense, in many variants */
-        return ERR_PROTOCOL;
-    }
-}
-
 /* A step that did not happen (no TLS, failed before) has 0. What came before the first one that
  * is watched is the resolution of the name. */
 static void fill_times(struct http_call *call, struct http_answer *answer)
@@ -184,25 +142,6 @@ static void fill_times(struct http_call *call, struct http_answer *answer)
     answer->connect_us = spent_us[CLIENT_CONNECTING];
     answer->tls_us = spent_us[CLIENT_SECURING];
     answer->first_byte_us = spent_us[CLIENT_ASKING] + spent_us[CLIENT_WAITING];
-}
-
-/* Of a server that does not like what it was shown, curl often sees only the end. */
-static const char *words_for(const struct http_call *call, CURLcode code)
-{
-    int alert = call->phases.alert;
-    const char *said =
-        alert == 0
-            ? NULL
-            : ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, SSL_AD_REASON_OFFSET + alert));
-    if (said != NULL)
-        return said;
-    if (code == CURLE_OPERATION_TIMEDOUT && call->phases.phase == CLIENT_RESOLVING)
-        return "the name does not resolve in time";
-    if (code == CURLE_GOT_NOTHING)
-        return "the server closed the connection without an answer";
-    if (code == CURLE_PARTIAL_FILE)
-        return "the server closed the connection in the middle of the answer";
-    return call->error[0] != '\0' ? call->error : curl_easy_strerror(code);
 }
 
 static void fill_headers(struct http_call *call, struct http_answer *answer)
@@ -261,9 +200,9 @@ static void report(struct http_call *call, CURLcode code)
     if (call->is_body_cut)
         code = CURLE_OK; /* The rest is not wanted, however it has ended. */
     curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
-    answer.err = err_of_curl(call, code);
+    answer.err = http_error_of(&call->phases, code);
     mask_text(call->error); /* libcurl quotes URLs and parts of answers */
-    answer.text = words_for(call, code);
+    answer.text = http_error_words(&call->phases, code, call->error);
     if (call->is_stranger) {
         answer.err = ERR_PROTOCOL;
         answer.text = "this is not HTTP";
@@ -301,6 +240,20 @@ static void on_deadline(void *data)
     http_drop(data);
 }
 
+/* Some servers issue tickets, and then fail each handshake that has one. */
+static bool repeat_in_full(struct http_call *call, CURLcode code)
+{
+    if (code == CURLE_OK || call->is_body_cut || !http_phases_end_resumption(&call->phases) ||
+        now_mono_ms() >= call->end_ms)
+        return false;
+    curl_multi_remove_handle(call->client->multi, call->easy);
+    call->phases.alert = 0;
+    buf_clear(&call->headers);
+    if (HAS_CURL_QUICK_EXIT)
+        curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, (long)(call->end_ms - now_mono_ms() + 1));
+    return curl_multi_add_handle(call->client->multi, call->easy) == CURLM_OK;
+}
+
 /* Tell every call that is over. A callback may start others, or drop them. */
 static void report_finished(void *data)
 {
@@ -312,8 +265,11 @@ static void report_finished(void *data)
         if (message->msg != CURLMSG_DONE)
             continue;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&call);
+        CURLcode code = message->data.result;
+        if (!call->phases.is_abandoned && repeat_in_full(call, code))
+            continue;
         if (!call->phases.is_abandoned)
-            report(call, message->data.result);
+            report(call, code);
         remove_call(call);
     }
 }
@@ -337,7 +293,8 @@ struct http_client *http_client_new(struct loop *loop)
     if (client->multi != NULL)
         client->sockets = http_sockets_new(loop, client->multi, report_finished, client);
     client->trust = tls_trust_new();
-    if (client->sockets == NULL || client->trust == NULL) {
+    client->sessions = tls_sessions_new();
+    if (client->sockets == NULL || client->trust == NULL || client->sessions == NULL) {
         http_client_free(client);
         return NULL;
     }
@@ -363,6 +320,7 @@ void http_client_free(struct http_client *client)
     curl_multi_cleanup(client->multi);
     http_names_close(&client->names);
     tls_trust_free(client->trust);
+    tls_sessions_free(client->sessions);
     curl_global_cleanup();
     http_sockets_free(client->sockets);
     free(client);
@@ -543,6 +501,11 @@ int http_start(struct http_call **call, struct http_client *client,
         set_callbacks(c, request);
         c->phases.cas = http_trust_use(client->trust, c->easy, request);
         err = http_options_set(&c->options, c->easy, request, e);
+    }
+    if (!is_bare && request->may_resume && request->keepalive_s == 0 && c->options.proxy == NULL) {
+        c->phases.sessions = client->sessions;
+        c->phases.demands = http_trust_hash(c->phases.cas, request);
+        c->end_ms = now_mono_ms() + request->timeout_ms;
     }
     c->is_bare = is_bare;
     if (err == ERR_OK && !begin_call(c, request))

@@ -48,6 +48,7 @@ struct http_request { /* all borrowed during http_start */
     const char *cert, *key; /* PEM, to show to a server that asks; NULL or "": none */
     uint32_t keepalive_s;   /* reuse a connection that is no older, and leave it open; 0: neither */
     bool is_fresh;          /* with keepalive_s: make a new connection, and leave that open */
+    bool may_resume;        /* a TLS session of tls_sessions.h; the request may be sent twice */
     const char *method;     /* NULL or "": GET, or POST if there is a body */
     const char *body;       /* to send; NULL: none */
     size_t body_size;

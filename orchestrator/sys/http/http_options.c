@@ -256,7 +256,7 @@ static void set_connection(CURL *easy, const struct http_request *request)
     http_allow_protocols(easy, CURLPROTO_HTTP | CURLPROTO_HTTPS);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, request->tls_verify ? 1L : 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, request->tls_verify ? 2L : 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* resumed: it shows no certificate */
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* See tls_sessions.h instead. */
 }
 
 int http_options_set(struct http_options *options, CURL *easy, const struct http_request *request,

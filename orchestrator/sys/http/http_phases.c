@@ -5,6 +5,8 @@
 #include "orchestrator/sys/now.h"
 
 #include <openssl/err.h>
+#include <string.h>
+#include <xxhash.h>
 
 void http_phases_enter(struct http_phases *phases, enum client_phase phase)
 {
@@ -47,14 +49,50 @@ static int on_socket(void *data, curl_socket_t fd, curlsocktype purpose)
 /* Each redirect may lead to another server. */
 static void note_certificate(struct http_phases *phases, const SSL *ssl)
 {
-    struct server_certificate certificate = server_certificate_read(ssl);
+    struct server_certificate certificate =
+        SSL_session_reused(ssl) == 1 ? phases->session_certificate : server_certificate_read(ssl);
     server_certificate_merge(&phases->certificate, &certificate);
+}
+
+/* libcurl has no callback between making a connection's object and its handshake. */
+static void offer_session(struct http_phases *phases, SSL *ssl)
+{
+    const char *url = NULL;
+    curl_easy_getinfo(phases->easy, CURLINFO_EFFECTIVE_URL, &url);
+    const char *host = url == NULL ? NULL : strstr(url, "//");
+    if (host == NULL)
+        return;
+    host += 2;
+    phases->session_key = XXH3_64bits_withSeed(host, strcspn(host, "/?"), phases->demands) | 1;
+    phases->offers_session = tls_sessions_offer(phases->sessions, phases->session_key, ssl,
+                                                &phases->session_certificate);
+}
+
+static int on_session(SSL *ssl, SSL_SESSION *session)
+{
+    const struct http_phases *phases = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    return phases != NULL && phases->session_key != 0 &&
+           tls_sessions_keep(phases->sessions, phases->session_key, ssl, session);
+}
+
+bool http_phases_end_resumption(struct http_phases *phases)
+{
+    bool is_refused = phases->offers_session && phases->phase == CLIENT_SECURING;
+    if (phases->session_key != 0)
+        tls_sessions_suspend(phases->sessions, phases->session_key);
+    phases->sessions = NULL;
+    phases->session_key = 0;
+    phases->offers_session = false;
+    return is_refused;
 }
 
 static void on_tls(const SSL *ssl, int what, int value)
 {
     struct http_phases *phases = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
     bool is_alert = (what & SSL_CB_READ_ALERT) == SSL_CB_READ_ALERT;
+    if (phases != NULL && phases->sessions != NULL && what == SSL_CB_HANDSHAKE_START &&
+        SSL_in_before(ssl))
+        offer_session(phases, (SSL *)(uintptr_t)ssl);
     if (phases != NULL && is_alert && (value & 0xff) != SSL_AD_CLOSE_NOTIFY)
         phases->alert = value & 0xff;
     if (phases != NULL && what == SSL_CB_WRITE_ALERT &&
@@ -85,6 +123,11 @@ static CURLcode on_tls_context(CURL *easy, void *context, void *data)
     phases->tls = context;
     SSL_CTX_set_app_data(context, phases);
     SSL_CTX_set_info_callback(context, on_tls);
+    if (phases->sessions != NULL) {
+        SSL_CTX_clear_options(context, SSL_OP_NO_TICKET);
+        SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
+        SSL_CTX_sess_set_new_cb(context, on_session);
+    }
     if (phases->cas != NULL) {
         SSL_CTX_set1_verify_cert_store(context, phases->cas);
         SSL_CTX_set1_chain_cert_store(context, phases->cas); /* completes a client certificate */

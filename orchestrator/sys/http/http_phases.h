@@ -4,7 +4,7 @@
 #define SYS_HTTP_HTTP_PHASES_H
 
 #include "orchestrator/sys/net/client_phase.h"
-#include "orchestrator/sys/tls/server_certificate.h"
+#include "orchestrator/sys/tls/tls_sessions.h"
 
 #include <curl/curl.h>
 #include <openssl/ssl.h>
@@ -23,6 +23,12 @@ struct http_phases {
     SSL_CTX *tls;    /* of the newest connection, NULL: none yet */
     int alert;       /* by which the server ended TLS; 0: it did not */
     struct server_certificate certificate;
+
+    struct tls_sessions *sessions; /* NULL: Each handshake is a full one. */
+    uint64_t demands;              /* a hash of what the request demands of any server */
+    uint64_t session_key;          /* of the newest connection; 0: none has begun TLS */
+    bool offers_session;
+    struct server_certificate session_certificate;
 };
 
 /* Sets curl's callbacks. phases is borrowed until http_phases_close. */
@@ -36,6 +42,9 @@ void http_phases_ready(struct http_phases *phases);
 
 /* After a failed write, an old libcurl does not read the alert that explains it. */
 void http_phases_read_alert(struct http_phases *phases);
+
+/* After a failure. Returns true if it may only be that the server cannot resume a session. */
+bool http_phases_end_resumption(struct http_phases *phases);
 
 /* Something accepted a connection that was started for this call. */
 bool http_phases_connected(const struct http_phases *phases);

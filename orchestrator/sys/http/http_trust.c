@@ -2,7 +2,9 @@
 
 #include "orchestrator/base/file.h"
 
+#include <string.h>
 #include <strings.h>
+#include <xxhash.h>
 
 static bool may_verify(const struct http_request *request)
 {
@@ -30,4 +32,16 @@ X509_STORE *http_trust_use(struct tls_trust *trust, CURL *easy, const struct htt
     /* Never read. It keeps libcurl from reusing a connection that other CAs have verified. */
     curl_easy_setopt(easy, CURLOPT_CAPATH, file);
     return store;
+}
+
+static uint64_t add_text(uint64_t hash, const char *text)
+{
+    return XXH3_64bits_withSeed(text == NULL ? "" : text, text == NULL ? 0 : strlen(text), hash);
+}
+
+/* A changed file gives another store. With a virtual host, only the URL has the address. */
+uint64_t http_trust_hash(const X509_STORE *cas, const struct http_request *request)
+{
+    uint64_t hash = add_text((uintptr_t)cas + request->tls_verify, request->ca_path);
+    return add_text(add_text(hash, request->cert), request->url);
 }

@@ -13,4 +13,7 @@
  * frees it. NULL: none is needed, or libcurl is left to read the file and to report its problem. */
 X509_STORE *http_trust_use(struct tls_trust *trust, CURL *easy, const struct http_request *request);
 
+/* Requests with the same result may share TLS sessions. */
+uint64_t http_trust_hash(const X509_STORE *cas, const struct http_request *request);
+
 #endif

@@ -1,0 +1,89 @@
+#include "orchestrator/sys/tls/tls_sessions.h"
+
+#include "orchestrator/sys/now.h"
+
+#include <openssl/ssl.h>
+#include <stdlib.h>
+
+/* A server that finds no place among its neighbours gets full handshakes. */
+enum { PLACES = 4096, NEIGHBOURS = 8 };
+
+struct place {
+    uint64_t key;
+    int64_t end_ms;       /* The place is free from then on. */
+    SSL_SESSION *session; /* NULL: resumption is suspended */
+    struct server_certificate certificate;
+};
+
+struct tls_sessions {
+    struct place places[PLACES];
+    unsigned sweeps;
+};
+
+struct tls_sessions *tls_sessions_new(void)
+{
+    return calloc(1, sizeof(struct tls_sessions));
+}
+
+void tls_sessions_free(struct tls_sessions *sessions)
+{
+    for (size_t i = 0; sessions != NULL && i < PLACES; i++)
+        SSL_SESSION_free(sessions->places[i].session);
+    free(sessions);
+}
+
+/* Returns the place of this key, or else a free one, or NULL. */
+static struct place *find_place(struct tls_sessions *sessions, uint64_t key, int64_t now_ms)
+{
+    struct place *vacant = NULL, *swept = &sessions->places[sessions->sweeps++ % PLACES];
+    if (swept->session != NULL && swept->end_ms <= now_ms) {
+        SSL_SESSION_free(swept->session);
+        swept->session = NULL;
+    }
+    for (uint64_t i = 0; i < NEIGHBOURS; i++) {
+        struct place *place = &sessions->places[(key + i) % PLACES];
+        if (place->end_ms > now_ms && place->key == key)
+            return place;
+        if (place->end_ms <= now_ms && vacant == NULL)
+            vacant = place;
+    }
+    return vacant;
+}
+
+bool tls_sessions_offer(struct tls_sessions *sessions, uint64_t key, SSL *ssl,
+                        struct server_certificate *certificate)
+{
+    int64_t now_ms = now_mono_ms();
+    const struct place *place = find_place(sessions, key, now_ms);
+    if (place == NULL || place->end_ms <= now_ms || place->session == NULL ||
+        place->certificate.end_ms <= now_wall_ms())
+        return false;
+    *certificate = place->certificate;
+    SSL_SESSION *copy = SSL_SESSION_dup(place->session); /* OpenSSL uses one only once. */
+    bool is_offered = copy != NULL && SSL_set_session(ssl, copy) == 1;
+    SSL_SESSION_free(copy);
+    return is_offered;
+}
+
+/* The ticket of a resumed handshake proves nothing new. */
+bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, const SSL *ssl,
+                       SSL_SESSION *session)
+{
+    int64_t now_ms = now_mono_ms();
+    struct place *place = SSL_session_reused(ssl) == 1 ? NULL : find_place(sessions, key, now_ms);
+    if (place == NULL || (place->end_ms > now_ms && place->session == NULL))
+        return false;
+    SSL_SESSION_free(place->session);
+    *place = (struct place){key, now_ms + TLS_SESSION_MS, session, server_certificate_read(ssl)};
+    return true;
+}
+
+void tls_sessions_suspend(struct tls_sessions *sessions, uint64_t key)
+{
+    int64_t now_ms = now_mono_ms();
+    struct place *place = find_place(sessions, key, now_ms);
+    if (place == NULL)
+        return;
+    SSL_SESSION_free(place->session);
+    *place = (struct place){.key = key, .end_ms = now_ms + TLS_SESSION_MS};
+}
