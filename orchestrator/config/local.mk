@@ -18,6 +18,7 @@ libconf_a_SOURCES = \
 	orchestrator/config/builder/placement.c orchestrator/config/builder/placement.h \
 	orchestrator/config/expand/apply.c \
 	orchestrator/config/expand/implied.c orchestrator/config/expand/implied.h \
+	orchestrator/config/expand/label_index.c orchestrator/config/expand/label_index.h \
 	orchestrator/config/expand/labels.c orchestrator/config/expand/labels.h \
 	orchestrator/config/expand/model_nodes.c orchestrator/config/expand/model_nodes.h \
 	orchestrator/config/expand/macro.c orchestrator/config/expand/macro.h \

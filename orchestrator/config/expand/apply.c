@@ -4,7 +4,7 @@
  * written them all by hand. */
 #include "orchestrator/config/expand/template.h"
 
-#include "orchestrator/config/expand/labels.h"
+#include "orchestrator/config/expand/label_index.h"
 #include "orchestrator/config/expand/model_nodes.h"
 #include "orchestrator/config/rules/rules.h"
 #include "orchestrator/proto/ephor.pb-c.h"
@@ -14,9 +14,9 @@
 /* What can be selected. */
 struct targets {
     const struct conf_value *map;
-    struct conf_value **objects;
-    uint32_t count;
+    struct label_index index;
     const char *noun;
+    bool needs_vips;
 };
 
 struct apply {
@@ -35,32 +35,18 @@ static const struct conf_value *array_of(const struct conf_value *group, const c
     return array != NULL && conf_value_is_sequence(array) ? array : NULL;
 }
 
-static struct targets find_targets(const struct conf_doc *doc, const char *map, const char *noun,
-                                   bool needs_vips)
+static struct targets find_targets(const struct conf_doc *doc, const char *name, const char *noun)
 {
-    struct targets targets = {.map = conf_doc_map(doc, map), .noun = noun};
-    size_t size = targets.map == NULL ? 1 : targets.map->count + 1;
-    targets.objects = conf_arena_take(doc->arena, size * sizeof(*targets.objects));
-    CONF_EACH_GROUP(object, targets.map)
-    {
-        const struct conf_value *vips = needs_vips ? array_of(object, "vips") : NULL;
-        if (needs_vips && (vips == NULL || vips->count == 0))
-            continue;
-        targets.objects[targets.count++] = object;
-    }
-    return targets;
+    const struct conf_value *map = conf_doc_map(doc, name);
+    return (struct targets){.map = map, .index = label_index_make(doc->arena, map), .noun = noun};
 }
 
-/* The next target from *at on that the selector finds, NULL: none; moves *at behind it. */
-static struct conf_value *next_match(const struct targets *targets, const struct selector *selector,
-                                     uint32_t *at)
+static struct conf_value *next_match(const struct targets *targets, struct label_search *search)
 {
-    while (*at < targets->count) {
-        uint32_t i = (*at)++;
-        if (conf_selector_matches(selector, targets->objects[i]))
-            return targets->objects[i];
-    }
-    return NULL;
+    struct conf_value *object = label_search_next(search);
+    while (object != NULL && targets->needs_vips && conf_count(array_of(object, "vips")) == 0)
+        object = label_search_next(search);
+    return object;
 }
 
 /* False if there is no end of it, which is told once. */
@@ -141,7 +127,7 @@ static void check_exceptions(struct apply *apply, const struct targets *targets,
                       text->text);
         else if (t->is_not && conf_count(conf_doc_map(apply->doc, "discover")) == 0 &&
                  conf_value_child(targets->map, t->name) == NULL &&
-                 !conf_label_exists(targets->map, t->name))
+                 !label_index_has_label(&targets->index, t->name))
             conf_warn(apply->issues, text, "'!%s' excepts nothing: no %s has this label or name",
                       t->name, targets->noun);
 }
@@ -158,10 +144,11 @@ static void apply_check(struct apply *apply, const struct conf_value *check)
     {
         struct selector selector;
         struct conf_value *object;
-        uint32_t at = 0, found = 0;
-        if (scope < 0 || !selector_read(text->text, &selector))
+        uint32_t found = 0;
+        if (scope < 0 || apply->is_full || !selector_read(text->text, &selector))
             continue;
-        for (; !text->is_bad && (object = next_match(targets, &selector, &at)) != NULL; found++)
+        struct label_search search = label_search_begin(&targets->index, &selector);
+        for (; !text->is_bad && (object = next_match(targets, &search)) != NULL; found++)
             if (targets != &apply->nodes || conf_check_fits_node(&settings, object))
                 add_check(apply, check, text, object);
         if (found == 0 &&
@@ -189,10 +176,11 @@ static void add_members(struct apply *apply, struct conf_value *list, struct con
     struct arena *arena = apply->doc->arena;
     struct selector selector;
     struct conf_value *node;
-    uint32_t at = 0, found = 0;
+    uint32_t found = 0;
     if (!selector_read(text->text, &selector))
         return;
-    for (; (node = next_match(&apply->nodes, &selector, &at)) != NULL; found++) {
+    struct label_search search = label_search_begin(&apply->nodes.index, &selector);
+    for (; (node = label_search_next(&search)) != NULL; found++) {
         if (apply->member_of[node->order] == list)
             continue;
         if (!count_added(apply, text))
@@ -270,9 +258,10 @@ void conf_apply(struct conf_issues *issues, struct conf_doc *doc)
 {
     struct apply apply = {.issues = issues, .doc = doc};
     apply.checks_max = conf_row_find(&doc->index, "nodes.*", "checks")->max;
-    apply.nodes = find_targets(doc, "nodes", "node", false);
-    apply.services = find_targets(doc, "services", "service", false);
-    apply.with_vips = find_targets(doc, "services", "service with VIPs", true);
+    apply.nodes = find_targets(doc, "nodes", "node");
+    apply.services = find_targets(doc, "services", "service");
+    apply.with_vips =
+        (struct targets){apply.services.map, apply.services.index, "service with VIPs", true};
     apply.member_of =
         conf_arena_take(doc->arena, (apply.nodes.map == NULL ? 1 : apply.nodes.map->count + 1) *
                                         sizeof(*apply.member_of));

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static void find_label(const void *labels, const char *name, char value[LABEL_SIZE])
+void conf_labels_find(const void *labels, const char *name, char value[LABEL_SIZE])
 {
     const struct conf_value *label = conf_value_child(labels, name);
     if (label != NULL && label->kind == CONF_STRING)
@@ -13,10 +13,10 @@ static void find_label(const void *labels, const char *name, char value[LABEL_SI
 
 bool conf_labels_match(const struct selector *selector, const struct conf_value *labels)
 {
-    return selector_matches(selector, find_label, labels);
+    return selector_matches(selector, conf_labels_find, labels);
 }
 
-bool conf_label_exists(const struct conf_value *map, const char *name)
+static bool label_exists(const struct conf_value *map, const char *name)
 {
     CONF_EACH_GROUP(object, map)
     if (conf_value_child(conf_value_child(object, "labels"), name) != NULL)
@@ -27,9 +27,9 @@ bool conf_label_exists(const struct conf_value *map, const char *name)
 static void find_label_or_name(const void *data, const char *name, char value[LABEL_SIZE])
 {
     const struct conf_value *object = data;
-    if (strcmp(object->name, name) == 0 && !conf_label_exists(object->parent, name))
+    if (strcmp(object->name, name) == 0 && !label_exists(object->parent, name))
         text_copy(value, LABEL_SIZE, SELECTOR_NAMED);
-    find_label(conf_value_child(object, "labels"), name, value);
+    conf_labels_find(conf_value_child(object, "labels"), name, value);
 }
 
 bool conf_selector_matches(const struct selector *selector, const struct conf_value *object)

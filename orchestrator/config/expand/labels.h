@@ -11,7 +11,6 @@ bool conf_labels_match(const struct selector *selector, const struct conf_value 
 /* The object is a node or a service. A word that none of them has as a label can be its name. */
 bool conf_selector_matches(const struct selector *selector, const struct conf_value *object);
 
-/* Does any object of the map have this label? */
-bool conf_label_exists(const struct conf_value *map, const char *name);
+selector_label_fn conf_labels_find; /* in the group of an object, which may be NULL */
 
 #endif
