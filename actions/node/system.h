@@ -66,6 +66,7 @@ struct stale_flows {
 
 struct watch {
     int fd;              /* It receives the events of addresses and links, unless it is -1. */
+    int routes_fd;       /* the same with those of routes; it wakes nobody */
     uint32_t generation; /* Ephor's tables had the digest in this generation of the ruleset. */
     uint64_t digest;
     int64_t looked_ms;
@@ -73,10 +74,18 @@ struct watch {
     uint32_t swept_generation; /* The session has looked for a stale table of roles in this one. */
 };
 
+enum { NETWORKS_MAX = 256 };
+
 struct asked_links { /* See links.c. */
     char devices[LINKS_LINE_SIZE];
     struct buf told;
     int64_t due_ms;
+    struct network {
+        uint32_t index; /* of its interface */
+        char text[ADDRESS_SIZE + 16];
+    } networks[NETWORKS_MAX];
+    size_t count, routes;
+    bool is_listed;
 };
 
 struct system {
@@ -115,8 +124,8 @@ void links_ask(struct system *system, const char *devices);
 void links_report(struct system *system, int64_t now_ms, struct buf *output); /* if it is news */
 
 /* ---- routes.c lists the main table. Recent kernels filter it by the protocol, unless that is 0.
- */
-void routes_list(bool is_v6, uint8_t protocol, mnl_cb_t on_entry, void *data);
+ * This returns false if the list may lack routes. */
+bool routes_list(bool is_v6, uint8_t protocol, mnl_cb_t on_entry, void *data);
 
 /* ---- memory.c: the files in /run/ephor, which lease.sh and order.sh use too. */
 bool memory_open(struct system *system);
@@ -179,6 +188,7 @@ bool renewal_set(struct system *system, const struct nft_set *set, const struct 
 /* ---- watch.c */
 void watch_open(struct watch *watch);
 void watch_read_events(struct system *system, int64_t now_ms);
+bool watch_has_route_news(const struct watch *watch); /* since the last call */
 /* Accepts the rules as they are, and returns whether they have changed. */
 bool watch_note_rules(struct system *system);
 void watch_check_rules(struct system *system); /* This reports a change to the holder. */

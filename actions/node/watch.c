@@ -34,35 +34,60 @@ enum { TABLES = sizeof(tables) / sizeof(tables[0]), OF_WARDEN = TABLES - 1 };
 
 /* ---------------------------------------------------------------- addresses */
 
-/* Each renewed lifetime is reported as a new address, so the kernel filters those out. */
-void watch_open(struct watch *watch)
+/* Returns a socket for these groups of events, or -1. The kernel filters out each renewed lifetime,
+ * which it reports as a new address, and the routes of routing daemons. */
+static int subscribe(uint32_t groups)
 {
+    enum { PROTOCOL_AT = NLMSG_HDRLEN + offsetof(struct rtmsg, rtm_protocol) };
     struct sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 0, 1), BPF_STMT(BPF_RET | BPF_K, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 6, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWROUTE), 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_DELROUTE), 0, 5),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, PROTOCOL_AT),
+        BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, RTPROT_STATIC, 0, 3),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RTPROT_RA, 2, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, RTPROT_DHCP, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, 0),
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
     const struct sock_fprog filter = {sizeof(code) / sizeof(code[0]), code};
-    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
-                                       .nl_groups =
-                                           RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
-    watch->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    if (watch->fd < 0)
-        return;
-    if (setsockopt(watch->fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0 ||
-        bind(watch->fd, (const struct sockaddr *)&groups, sizeof(groups)) != 0) {
-        close(watch->fd);
-        watch->fd = -1;
+    const struct sockaddr_nl address = {.nl_family = AF_NETLINK, .nl_groups = groups};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+    if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0 ||
+                    bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0)) {
+        close(fd);
+        return -1;
     }
+    return fd;
 }
 
-/* Events may be lost, so they only cause a listing. */
-void watch_read_events(struct system *system, int64_t now_ms)
+/* IPv4 routes that go with their link or address have no events of their own. */
+void watch_open(struct watch *watch)
+{
+    uint32_t groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
+    watch->fd = subscribe(groups);
+    watch->routes_fd = subscribe(groups | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE);
+}
+
+/* Events may be lost, so they only cause a listing. Returns whether there were any. */
+static bool discard_events(int fd)
 {
     char byte;
-    for (int i = 0;
-         i < EVENTS_MAX && (recv(system->watch.fd, &byte, 1, 0) >= 0 || errno == ENOBUFS);)
-        i++;
+    int count = 0;
+    while (count < EVENTS_MAX && (recv(fd, &byte, 1, 0) >= 0 || errno == ENOBUFS))
+        count++;
+    return count > 0;
+}
+
+void watch_read_events(struct system *system, int64_t now_ms)
+{
+    discard_events(system->watch.fd);
     holder_note_address_event(&system->holder, now_ms);
+}
+
+bool watch_has_route_news(const struct watch *watch)
+{
+    return watch->routes_fd < 0 || discard_events(watch->routes_fd);
 }
 
 /* ---------------------------------------------------------------- tables */

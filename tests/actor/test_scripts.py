@@ -411,6 +411,26 @@ def test_links_may_have_the_same_address(shell):
         subprocess.run(["ip", "netns", "del", NS + "p"], check=True)
 
 
+def test_networks_that_come_and_go_are_reported(shell):
+    p = Program(shell, "lease.sh")
+    reports = [""]
+
+    def latest():
+        p.send("clock")
+        while not (line := p.any_line()).startswith("clock"):
+            reports.extend([line] * line.startswith("links"))
+        return reports[-1]
+    p.send("links eth0")
+    wait_for("the first report", latest)
+    try:
+        here("ip", "route", "add", "10.31.0.0/24", "dev", "eth0", "proto", "dhcp", "scope", "link")
+        wait_for("a route of a network manager", lambda: "10.31.0.0/24" in latest())
+    finally:
+        here("ip", "route", "del", "10.31.0.0/24")
+    wait_for("the end of that route", lambda: "10.31.0.0/24" not in latest())
+    p.close()
+
+
 def test_clients_on_the_node_meet_the_guard_too(shell):
     subprocess.run(["ip", "-n", NS, "link", "set", "lo", "up"], check=True)
     p = Program(shell, "lease.sh")
