@@ -6,7 +6,7 @@ for program in /usr/libexec/ephor/ephor-node /usr/libexec/ephor/ephor-node-porta
     ! $program --version >/dev/null 2>&1 || finish "ephor-node is installed from its package; update it there"
 done
 need_root
-receive "$new"
+if [ -e $folder/ephor-node ]; then receive "$new" again; else receive "$new" first; fi
 chmod 755 "$new"
 version=$("$new" --version 2>&1 </dev/null) ||
     fail "it does not run on this node ($(uname -m)): ${version##*"$new: "};" \

@@ -59,7 +59,7 @@ def setup_copies_ephor_node_through_sudo(lab: Lab) -> None:
         gate.write(lab, node, "authorized_keys", public)
     wanted = (*SERVICE, "--user", "admin", "--yes")
     claim("Would copy ephor-node to n2" in set_up(lab, c1, 0, *wanted, COPY, "--dry-run"), "the dry run omits it")
-    set_up(lab, c1, 3, *wanted)
+    claim(f"ephorctl node add n1 {COPY}" in set_up(lab, c1, 3, *wanted), "it is not offered")
     claim(copied_files(lab, 1) == [], "it was copied without the option")
     os.unlink(lab.path("ephor.conf"))
     lab.lab("on", 2, "mount", "-o", "remount,size=4k", "/usr/local/lib")

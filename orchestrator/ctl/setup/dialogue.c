@@ -32,11 +32,11 @@ static void on_line(void *data, const char *line)
     const char *note = after(line, "note"), *item = after(line, "item");
     if (is_answer(dialogue->answer) || line[0] == '\0')
         return;
-    if (note != NULL)
+    if (note != NULL && !dialogue->hides_notes)
         out_line("%s: %s", dialogue->session->node, note);
-    else if (item == NULL)
+    else if (note == NULL && item == NULL)
         text_sanitize(dialogue->answer, sizeof(dialogue->answer), line, strlen(line));
-    else if (dialogue->on_item != NULL)
+    else if (item != NULL && dialogue->on_item != NULL)
         dialogue->on_item(dialogue->data, item);
     if (is_answer(line))
         loop_stop(dialogue->session->loop);

@@ -8,12 +8,13 @@ struct dialogue {
     const struct login_session *session;
     void (*on_item)(void *data, const char *text); /* This may be NULL. */
     void *data;
+    bool hides_notes;
     struct channel *channel;
     char answer[ERR_TEXT_SIZE];
 };
 
 /* Starts the program, sends the request unless that is NULL, and waits for an answer. Notes are
- * printed. The caller sets the first three fields, and zeroes the others. */
+ * printed. The caller sets the first four fields, and zeroes the others. */
 void dialogue_begin(struct dialogue *dialogue, const char *program, const char *request);
 
 /* Returns the word with which the node asks for a file, or NULL if it waits for none. */

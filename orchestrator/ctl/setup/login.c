@@ -328,10 +328,14 @@ static bool offer_program(const struct ctl *ctl, const struct attempt *attempt)
     bool asks = !is_demanded && login->may_hold && is_dialogue;
     if (ctl->is_dry_run && is_demanded)
         printf("Would copy ephor-node to %s\n", login->node);
-    if (ctl->is_dry_run || !(is_demanded || asks))
+    if (ctl->is_dry_run)
         return true;
     const struct login_session session = {attempt->loop, attempt->ssh, login->node};
-    return node_program_copy(ctl, &session, asks) || asks;
+    if (is_demanded || asks)
+        return node_program_copy(ctl, &session, asks) || asks;
+    if (login->may_hold)
+        node_program_suggest(&session);
+    return true;
 }
 
 bool login_verify(const struct ctl *ctl, struct login *login)

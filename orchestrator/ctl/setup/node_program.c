@@ -25,7 +25,7 @@ static const char *find_file(char path[PATH_MAX])
 bool node_program_copy(const struct ctl *ctl, const struct login_session *session, bool asks)
 {
     static const char question[] =
-        "Copy ephor-node there? It holds addresses faster than the shell, and is optional.";
+        "Copy ephor-node there? It is optional, and faster and cheaper than the shell.";
     char path[PATH_MAX];
     struct dialogue dialogue = {.session = session};
     dialogue_begin(&dialogue, channel_copy_program, NULL);
@@ -34,6 +34,18 @@ bool node_program_copy(const struct ctl *ctl, const struct login_session *sessio
     if (is_possible && is_wanted)
         dialogue_send_file(&dialogue, find_file(path));
     return dialogue_end(&dialogue, is_wanted ? "ephor-node was not copied" : NULL) || !is_wanted;
+}
+
+void node_program_suggest(const struct login_session *session)
+{
+    struct dialogue dialogue = {.session = session, .hides_notes = true};
+    dialogue_begin(&dialogue, channel_copy_program, NULL);
+    const char *wanted = dialogue_wanted(&dialogue);
+    if (wanted != NULL && strcmp(wanted, "first") == 0)
+        printf("%s: addresses need far less processor time with ephor-node; to copy it there: "
+               "ephorctl node add %s --copy-ephor-node\n",
+               session->node, session->node);
+    dialogue_end(&dialogue, NULL);
 }
 
 bool node_program_copy_script(const struct ctl *ctl, const struct login_session *session,

@@ -9,6 +9,9 @@
  * copy. */
 bool node_program_copy(const struct ctl *ctl, const struct login_session *session, bool asks);
 
+/* Prints how to copy it, if the node lacks it and accepts a copy. */
+void node_program_suggest(const struct login_session *session);
+
 /* Installs or updates the script at this path; any other file is left alone. A copy that was edited
  * is replaced only with --force. */
 bool node_program_copy_script(const struct ctl *ctl, const struct login_session *session,
