@@ -209,6 +209,7 @@ OTHER_UNITS = \
 	test_neighbours \
 	test_own_dir \
 	test_ping \
+	test_ping_lanes \
 	test_plugin \
 	test_prometheus \
 	test_redis \
@@ -445,6 +446,7 @@ test_passive_lines_SOURCES = tests/unit/test_passive_lines.c
 test_paxos_format_SOURCES = tests/paxos/test_paxos_format.c
 test_perfdata_SOURCES = tests/unit/test_perfdata.c
 test_ping_SOURCES = tests/unit/test_ping.c
+test_ping_lanes_SOURCES = tests/unit/test_ping_lanes.c
 test_pki_SOURCES = tests/unit/test_pki.c
 test_plan_SOURCES = tests/plan/stack.h tests/plan/test_core_stops.c tests/plan/test_logged_steps.c \
 	tests/plan/test_core_drains.c tests/plan/test_order.c tests/plan/test_steps.c

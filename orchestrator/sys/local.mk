@@ -40,6 +40,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/net/neighbours.c orchestrator/sys/net/neighbours.h \
 	orchestrator/sys/net/network_segment.c orchestrator/sys/net/network_segment.h \
 	orchestrator/sys/net/ping.c orchestrator/sys/net/ping.h \
+	orchestrator/sys/net/ping_socket.c orchestrator/sys/net/ping_socket.h \
 	orchestrator/sys/net/resolver.c orchestrator/sys/net/resolver.h \
 	orchestrator/sys/net/smtp_client.c orchestrator/sys/net/smtp_client.h \
 	orchestrator/sys/net/stream.c orchestrator/sys/net/stream.h \

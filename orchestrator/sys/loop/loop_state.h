@@ -5,6 +5,7 @@
 #include "orchestrator/sys/loop/loop.h"
 
 #include <stddef.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 struct spawner;
@@ -34,6 +35,12 @@ struct tcp_probes { /* sockets that can connect again */
 
 void tcp_probes_close(struct tcp_probes *tcp_probes);
 
+struct ping_lanes { /* sockets that pings share, for IPv4 and IPv6 */
+    LIST_HEAD(ping_lane_list, ping_lane) with_room[2];
+};
+
+void ping_lanes_close(struct ping_lanes *lanes);
+
 struct call { /* one that may wait in a queue */
     struct call *next;
     void (*cb)(void *data);
@@ -49,6 +56,7 @@ struct loop {
     uv_loop_t uv;
     struct watches watches;
     struct tcp_probes tcp_probes;
+    struct ping_lanes ping_lanes;
     struct spawner *spawner;   /* NULL before the first program */
     struct launcher *launcher; /* If there is one, it starts programs instead of the spawner. */
     uv_check_t awake;          /* after each wait, if there are timers with slack */

@@ -58,7 +58,7 @@ static void call_back(struct watch *watch, uint32_t ready)
         watch->cb(watch->data, WATCH_READ | WATCH_WRITE);
         return;
     }
-    if (ready & (EPOLLIN | EPOLLHUP))
+    if (ready & (EPOLLIN | EPOLLHUP | EPOLLERR))
         events |= WATCH_READ;
     if (ready & (EPOLLOUT | EPOLLHUP))
         events |= WATCH_WRITE;

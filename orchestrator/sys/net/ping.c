@@ -1,149 +1,191 @@
+/* Pings share sockets, called lanes, because opening one costs more than an echo. The buffers of a
+ * socket are shared too, and an echo to a dead neighbour stays in them for seconds. So a lane
+ * carries few pings at a time, and takes no more after one was lost. */
 #include "orchestrator/sys/net/ping.h"
 
+#include "orchestrator/sys/loop/loop_state.h"
+#include "orchestrator/sys/net/ping_socket.h"
+
 #include <arpa/inet.h>
-#include <errno.h>
-#include <netinet/icmp6.h>
 #include <netinet/in.h>
-#include <netinet/ip_icmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PACKET_SIZE = 512, ROUTE_GATEWAY = 2 /* RTF_GATEWAY */ };
+enum { LANE_WIDTH = 32, ROUTE_GATEWAY = 2 /* RTF_GATEWAY */ };
+
+struct ping_lane {
+    struct ping_lanes *lanes;
+    LIST_ENTRY(ping_lane) link; /* while it has room, and is not spent */
+    struct ping_socket socket;
+    struct watch *watch;
+    struct ping *pings[LANE_WIDTH]; /* by their sequence numbers */
+    uint32_t count;
+    uint16_t sequence;
+    bool is_listed, is_spent;
+};
 
 struct ping {
-    int fd;
-    bool is_v6, is_raw;
-    uint16_t id; /* tells answers to a raw socket apart */
-    struct watch *watch;
+    struct ping_lane *lane; /* NULL: The result is known. */
+    uint16_t sequence;
+    struct sockaddr_storage to;
     struct timer *timer;
-    int err; /* if nothing comes */
+    int err;
     ping_cb *cb;
     void *data;
 };
 
-struct echo { /* the same eight bytes in both versions */
-    uint8_t type, code;
-    uint16_t checksum, id, sequence;
-};
+/* ---------------------------------------------------------------- lanes */
 
-static uint16_t checksum_of(const struct echo *echo)
+static void lane_review(struct ping_lane *lane)
 {
-    uint16_t words[sizeof(*echo) / 2];
-    uint32_t sum = 0;
-    memcpy(words, echo, sizeof(words));
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-        sum += words[i];
-    sum = (sum >> 16) + (sum & 0xffff);
-    return (uint16_t)~(sum + (sum >> 16));
+    bool has_room = !lane->is_spent && lane->count < LANE_WIDTH;
+    if (has_room && !lane->is_listed)
+        LIST_INSERT_HEAD(&lane->lanes->with_room[lane->socket.is_v6], lane, link);
+    if (!has_room && lane->is_listed)
+        LIST_REMOVE(lane, link);
+    lane->is_listed = has_room;
+    if (!lane->is_spent || lane->count > 0)
+        return;
+    watch_free(lane->watch);
+    close(lane->socket.fd);
+    free(lane);
+}
+
+void ping_lanes_close(struct ping_lanes *lanes)
+{
+    for (size_t i = 0; i < 2; i++)
+        for (struct ping_lane *lane = LIST_FIRST(&lanes->with_room[i]), *next; lane != NULL;
+             lane = next) {
+            next = LIST_NEXT(lane, link);
+            lane->is_spent = true;
+            lane_review(lane);
+        }
+}
+
+/* The caller reviews the lane. */
+static void leave_lane(struct ping *ping, int err)
+{
+    ping->lane->pings[ping->sequence % LANE_WIDTH] = NULL;
+    ping->lane->count--;
+    ping->lane->is_spent |= err != ERR_OK;
+    ping->lane = NULL;
+    ping->err = err;
+}
+
+/* The id of a raw socket may also be that of another program. */
+static bool is_from(const struct sockaddr_storage *from, const struct sockaddr_storage *to)
+{
+    if (from->ss_family == AF_INET)
+        return ((const struct sockaddr_in *)from)->sin_addr.s_addr ==
+               ((const struct sockaddr_in *)to)->sin_addr.s_addr;
+    return from->ss_family != AF_INET6 ||
+           IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)from)->sin6_addr,
+                              &((const struct sockaddr_in6 *)to)->sin6_addr);
+}
+
+static void on_answer(void *data, const struct ping_answer *answer)
+{
+    struct ping *ping = ((struct ping_lane *)data)->pings[answer->sequence % LANE_WIDTH];
+    if (ping == NULL || ping->sequence != answer->sequence || !is_from(&answer->from, &ping->to))
+        return;
+    leave_lane(ping, answer->err);
+    timer_start(ping->timer, 0, 0);
+}
+
+static void on_readable(void *data, int events)
+{
+    struct ping_lane *lane = data;
+    (void)events;
+    ping_socket_read(&lane->socket, on_answer, lane);
+    lane_review(lane);
+}
+
+static int lane_open(struct ping_lane **out, struct loop *loop, bool is_v6)
+{
+    struct ping_lane *lane = calloc(1, sizeof(*lane));
+    int err = lane == NULL ? ERR_NOMEM : ping_socket_open(&lane->socket, is_v6);
+    if (err == ERR_OK &&
+        (lane->watch = watch_new(loop, lane->socket.fd, on_readable, lane)) == NULL) {
+        close(lane->socket.fd);
+        err = ERR_NOMEM;
+    }
+    if (err != ERR_OK) {
+        free(lane);
+        return err;
+    }
+    lane->lanes = &loop->ping_lanes;
+    watch_set(lane->watch, WATCH_READ | WATCH_CHANGES);
+    *out = lane;
+    return ERR_OK;
+}
+
+/* ---------------------------------------------------------------- pings */
+
+static bool send_on(struct ping_lane *lane, struct ping *ping)
+{
+    do
+        ping->sequence = ++lane->sequence;
+    while (lane->pings[ping->sequence % LANE_WIDTH] != NULL);
+    lane->pings[ping->sequence % LANE_WIDTH] = ping;
+    lane->count++;
+    ping->lane = lane;
+    int err = ping_socket_send(&lane->socket, ping->sequence, &ping->to);
+    if (err != ERR_OK)
+        leave_lane(ping, err);
+    lane_review(lane);
+    return err == ERR_OK;
 }
 
 void ping_drop(struct ping *ping)
 {
     if (ping == NULL)
         return;
-    watch_free(ping->watch);
+    struct ping_lane *lane = ping->lane;
+    if (lane != NULL) {
+        leave_lane(ping, ERR_TIMEOUT);
+        lane_review(lane);
+    }
     timer_free(ping->timer);
-    close(ping->fd);
     free(ping);
 }
 
-static void finish(struct ping *ping, int err)
-{
-    ping_cb *cb = ping->cb;
-    void *data = ping->data;
-    ping_drop(ping);
-    cb(data, err);
-}
-
-/* Is this packet the answer? A raw IPv4 socket gives the IP header, too, and everybody's packets.
- */
-static bool is_answer(const struct ping *ping, const uint8_t *packet, size_t size)
-{
-    struct echo echo;
-    size_t header = ping->is_raw && !ping->is_v6 && size > 0 ? (size_t)(packet[0] & 15) * 4 : 0;
-    if (size < header + sizeof(echo))
-        return false;
-    memcpy(&echo, packet + header, sizeof(echo));
-    return echo.type == (ping->is_v6 ? ICMP6_ECHO_REPLY : ICMP_ECHOREPLY) &&
-           (!ping->is_raw || echo.id == ping->id);
-}
-
-static void on_readable(void *data, int events)
-{
-    struct ping *ping = data;
-    uint8_t packet[PACKET_SIZE];
-    (void)events;
-    ssize_t size = recv(ping->fd, packet, sizeof(packet), MSG_DONTWAIT);
-    if (size < 0 && errno != EAGAIN && errno != EINTR)
-        finish(ping, err_from_errno(errno));
-    else if (size > 0 && is_answer(ping, packet, (size_t)size))
-        finish(ping, ERR_OK);
-}
-
 /* A busy loop runs its timers first, so the answer may already be waiting. */
-static void on_deadline(void *data)
+static void on_timer(void *data)
 {
-    enum { WAITING_MAX = 256 };
     struct ping *ping = data;
-    uint8_t packet[PACKET_SIZE];
-    ssize_t size = 1;
-    for (int i = 0; i < WAITING_MAX && size > 0 && ping->err == ERR_TIMEOUT; i++) {
-        size = recv(ping->fd, packet, sizeof(packet), MSG_DONTWAIT);
-        if (size > 0 && is_answer(ping, packet, (size_t)size))
-            ping->err = ERR_OK;
-    }
-    finish(ping, ping->err);
+    if (ping->lane != NULL)
+        on_readable(ping->lane, WATCH_READ);
+    const struct ping ended = *ping;
+    ping_drop(ping);
+    ended.cb(ended.data, ended.lane != NULL ? ERR_TIMEOUT : ended.err);
 }
 
-static int open_socket(struct ping *ping, int family)
-{
-    int protocol = ping->is_v6 ? (int)IPPROTO_ICMPV6 : (int)IPPROTO_ICMP;
-    ping->fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
-    if (ping->fd < 0) {
-        ping->is_raw = true;
-        ping->fd = socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
-    }
-    return ping->fd < 0 ? ERR_DENIED : ERR_OK;
-}
-
-static int send_echo(const struct ping *ping, const struct sockaddr *to, socklen_t size)
-{
-    struct echo echo = {.type = ping->is_v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO, .id = ping->id};
-    echo.checksum = ping->is_v6 ? 0 : checksum_of(&echo); /* the kernel's business in IPv6 */
-    bool is_sent = connect(ping->fd, to, size) == 0 && send(ping->fd, &echo, sizeof(echo), 0) > 0;
-    return is_sent ? ERR_OK : err_from_errno(errno);
-}
-
+/* Only on a new lane is a failure certain to concern this host. */
 int ping_start(struct ping **out, struct loop *loop, const char *address, int64_t timeout_ms,
                ping_cb *cb, void *data)
 {
     struct sockaddr_storage to;
-    socklen_t size = loop_parse_address(address, 0, &to);
     *out = NULL;
-    if (size == 0)
+    if (loop_parse_address(address, 0, &to) == 0)
         return ERR_INVALID;
-    struct ping *ping = calloc(1, sizeof(*ping));
+    struct ping *ping = malloc(sizeof(*ping));
     if (ping == NULL)
         return ERR_NOMEM;
-    *ping = (struct ping){.fd = -1, .is_v6 = to.ss_family == AF_INET6, .cb = cb, .data = data};
-    ping->id = (uint16_t)((uintptr_t)ping / sizeof(*ping) + (uintptr_t)getpid());
-    int err = open_socket(ping, to.ss_family);
+    *ping =
+        (struct ping){.to = to, .timer = timer_new(loop, on_timer, ping), .cb = cb, .data = data};
+    bool is_v6 = to.ss_family == AF_INET6;
+    struct ping_lane *lane = LIST_FIRST(&loop->ping_lanes.with_room[is_v6]);
+    int err = ping->timer == NULL ? ERR_NOMEM : ERR_OK;
+    if (err == ERR_OK && (lane == NULL || !send_on(lane, ping)) &&
+        (err = lane_open(&lane, loop, is_v6)) == ERR_OK)
+        send_on(lane, ping);
     if (err != ERR_OK) {
-        free(ping);
+        ping_drop(ping);
         return err;
     }
-    ping->watch = watch_new(loop, ping->fd, on_readable, ping);
-    ping->timer = timer_new(loop, on_deadline, ping);
-    if (ping->watch == NULL || ping->timer == NULL) {
-        ping_drop(ping);
-        return ERR_NOMEM;
-    }
-    err = send_echo(ping, (const struct sockaddr *)&to, size);
-    ping->err = err == ERR_OK ? ERR_TIMEOUT : err;
-    watch_set(ping->watch, WATCH_READ);
-    timer_start(ping->timer, err == ERR_OK ? timeout_ms : 0, 0);
+    timer_start(ping->timer, ping->lane != NULL ? timeout_ms : 0, 0);
     *out = ping;
     return ERR_OK;
 }

@@ -1,5 +1,5 @@
-/* One ICMP echo (RFC 792, RFC 4443): does this address answer? Uses the kernel's ping sockets
- * where net.ipv4.ping_group_range lets us, else a raw socket, which takes CAP_NET_RAW. */
+/* One ICMP echo (RFC 792, RFC 4443): does this address answer? ping_socket.h says which
+ * privileges that needs. */
 #ifndef SYS_NET_PING_H
 #define SYS_NET_PING_H
 
