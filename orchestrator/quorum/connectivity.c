@@ -29,7 +29,7 @@ static void forget_answers(struct connectivity *connectivity)
     connectivity->records = NULL;
     connectivity->answers = NULL;
     connectivity->nodes = NULL;
-    connectivity->check_count = connectivity->node_count = 0;
+    connectivity->check_count = connectivity->node_count = connectivity->silent_checks = 0;
 }
 
 /* Room for the policy in force. False: no memory, and no doubt for now. */
@@ -76,6 +76,8 @@ static void take_answer(struct connectivity *connectivity, const struct connecti
     node->answered += answer != ANSWER_NONE;
     node->silent -= connectivity->answers[check] == ANSWER_SILENT;
     node->silent += answer == ANSWER_SILENT;
+    connectivity->silent_checks -= connectivity->answers[check] == ANSWER_SILENT;
+    connectivity->silent_checks += answer == ANSWER_SILENT;
     node->was_alive |= answer == ANSWER_ALIVE;
     connectivity->answers[check] = (uint8_t)answer;
     if (connectivity->records != NULL && view->hash_of != NULL)
@@ -161,7 +163,7 @@ static struct outward look_outward(const struct connectivity *connectivity,
                               .peers = around->peers,
                               .peers_up = around->peers_up};
     uint32_t others = 0, silent_listed = 0;
-    for (uint32_t i = 0; i < connectivity->node_count; i++) {
+    for (uint32_t i = 0; i < connectivity->node_count && connectivity->silent_checks > 0; i++) {
         bool is_silent = connectivity_is_silent(connectivity, i);
         if (is_silent && around->is_absent != NULL && around->is_absent(around->data, i))
             continue;

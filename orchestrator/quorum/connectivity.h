@@ -16,6 +16,7 @@ struct connectivity {
     uint32_t check_count;
     struct connectivity_node *nodes;
     uint32_t node_count;
+    uint32_t silent_checks; /* Without any, the nodes need no look. */
     uint32_t canaries, canaries_up;
     uint32_t canary_reports; /* since the last one in which a canary answered */
     bool is_online;          /* A canary answers, or the checker has reported that it has none. */
