@@ -56,13 +56,13 @@ void node_lost(struct actor_node *node, const char *why)
         node->back_off_ms = BACK_OFF_MAX_MS;
 }
 
-/* A login that has got through is left alone, and so is an open session, which may run commands.
+/* A login that is under way is left alone, and so is an open session, which may run commands.
  * The session of a new leader has a short limit of its own. */
 static bool is_held_up(const struct actor_node *node)
 {
     if (node->phase == NODE_CONNECTING)
         return ssh_is_dialing(node->ssh) && now_mono_ms() - node->login_ms >= DIAL_MS;
-    if (node->phase == NODE_WARM)
+    if (node->phase == NODE_OPENING || node->phase == NODE_WARM)
         return node->sent_ms > 0 && now_mono_ms() - node->sent_ms >= LINEAR_MS;
     return node->phase == NODE_WAITING;
 }

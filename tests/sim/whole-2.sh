@@ -64,5 +64,10 @@ done
 for seed in 11124381 11151129 11134316 10017096 10037901 10050251; do
     ./whole --servers 2 --scenario networks --seed $seed || exit 1
 done
+# A member has failed to take over for lack of a carrier; a split begins while a lease loop starts;
+# a rival loses before it has been heard, and leaves a long lease.
+for seed in 15017089 15074670 15099427; do
+    ./whole --servers 2 --scenario networks --seed $seed || exit 1
+done
 ./whole --servers 2 --scenario networks --seeds $((200 / ${SEEDS_DIVISOR:-1})) || exit 1
 exec ./whole --servers 2 --scenario pair --seeds $((330 / ${SEEDS_DIVISOR:-1}))

@@ -42,8 +42,11 @@ void carrier_apply(struct core *core, int32_t node, const char *const *vips, uin
         bool is_missing = is_listed(core, m->service, vips, count);
         if (is_missing == carrier_is_missing(core, i))
             continue;
-        core_change_member(core, m)->lacks_carrier = is_missing;
-        core_change_member(core, m)->carrier_ms = core->at_ms;
+        struct member_more *more = core_change_member(core, m);
+        more->lacks_carrier = is_missing;
+        more->carrier_ms = core->at_ms;
+        if (!is_missing && more->avoid_until_ms > core->at_ms) /* That explains its failure. */
+            more->avoid_until_ms = core->at_ms;
         stale_service(core, m->service);
         if (core_service(core, m->service)->is_tied)
             stale_tied(core);

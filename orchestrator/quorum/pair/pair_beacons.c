@@ -440,6 +440,13 @@ static bool may_outbid(const struct quorum *q, uint64_t epoch)
            now_mono_ms() < pair_beacons_own_until_ms(q);
 }
 
+/* A rival that loses at once sends neither a beacon nor its weight, but only its next term. */
+void pair_beacons_on_deposed(struct quorum *q)
+{
+    if (is_sole_voter(q) && now_mono_ms() - q->pair.beacons.outbid_ms >= OUTBID_AGAIN_MS)
+        beacon_note_doubt(&q->pair.beacons.view, now_mono_ms());
+}
+
 void pair_beacons_outbid(struct quorum *q, uint64_t epoch)
 {
     struct pair_beacons *b = &q->pair.beacons;

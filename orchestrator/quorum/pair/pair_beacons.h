@@ -28,6 +28,7 @@ bool pair_beacons_are_used(const struct quorum *q);
 void pair_beacons_work(struct quorum *q);
 void pair_beacons_on_probed(struct quorum *q, const Ephor__LinkProbed *probed);
 void pair_beacons_on_reach(struct quorum *q, const Ephor__Reach *reach);
+void pair_beacons_on_deposed(struct quorum *q);
 void pair_beacons_take_over(struct quorum *q);
 int64_t pair_beacons_own_until_ms(const struct quorum *q); /* 0: it does not own the link */
 bool pair_beacons_have_proof(const struct quorum *q);      /* that the state machine waits for */
