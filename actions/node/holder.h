@@ -288,6 +288,7 @@ struct holder {
     struct holder_line line;
     int64_t epoch; /* This is the highest epoch that the node has seen. */
     int64_t listed_ms, packets_ms, cleanup_ms, slow_ms;
+    int64_t paced_us; /* The packets so far would have ended then, had they kept the pace. */
     int tries;
     bool has_changed; /* A reported address was removed from the table. */
 };

@@ -15,11 +15,12 @@
 
 enum {
     BURST_EVERY_MS = 20,
-    ANNOUNCEMENTS_MAX = 10, /* in a burst */
+    ANNOUNCEMENTS_MAX = 30, /* packets in a burst */
     PROBES_MAX = 40,
-    TURN_MS = 1050,      /* This is a second, with a margin for packets that leave late. */
-    ECHO_MS = 500,       /* The leader requests an announcement so soon after each acquisition. */
-    PROBE_PACKETS = 2,   /* to all, and to each suspect */
+    PACE_MIN = 6,      /* packets a second; with those of a pair's controller, they stay below 15 */
+    TURN_MS = 1050,    /* This is a second, with a margin for packets that leave late. */
+    ECHO_MS = 500,     /* The leader requests an announcement so soon after each acquisition. */
+    PROBE_PACKETS = 2, /* to all, and to each suspect */
     PROBE_WAIT_MS = 600, /* after each broadcast */
     SETTLE_MS = 100,     /* Further answers to a broadcast must not pass for those to a unicast. */
     UNICAST_WAIT_MS = 200,
@@ -32,6 +33,25 @@ static void take_turn(const struct holder *holder, struct lease *lease)
     lease->turns_ms[HOLDER_PACKETS_A_SECOND - 1] = holder->now_ms + TURN_MS;
 }
 
+/* A switch that drops what exceeds its limit would drop the same addresses in each round. So all
+ * packets that no acquisition waits for share a pace, after a burst of one for each address. */
+static int64_t pace_step_us(const struct holder *holder)
+{
+    return 1000000 / MAX(PACE_MIN, holder->count - PACE_MIN);
+}
+
+static int64_t pace_free_ms(const struct holder *holder)
+{
+    return (holder->paced_us - (holder->count + 2) * pace_step_us(holder)) / 1000;
+}
+
+static void pace_packet(struct holder *holder)
+{
+    int64_t now_us = holder->now_ms * 1000, step_us = pace_step_us(holder);
+    holder->paced_us =
+        MIN(MAX(holder->paced_us, now_us), now_us + (holder->count + 2) * step_us) + step_us;
+}
+
 /* ---------------------------------------------------------------- announcements */
 
 static uint8_t kinds_of(const struct lease *lease)
@@ -39,23 +59,24 @@ static uint8_t kinds_of(const struct lease *lease)
     return lease->address.is_v6 ? PACKET_TO_ALL : PACKET_ANNOUNCEMENT;
 }
 
-static void choose_announcements(const struct holder *holder, struct lease *lease)
+static bool choose_announcement(struct holder *holder, struct lease *lease, unsigned kind)
 {
-    for (unsigned kind = PACKET_TO_ALL; kind <= PACKET_REPLY; kind <<= 1) {
-        if ((lease->unannounced & kind) == 0 || lease->turns_ms[0] > holder->now_ms)
-            continue;
-        take_turn(holder, lease);
-        lease->unannounced &= (uint8_t)~kind;
-        lease->packet |= kind;
-    }
+    if ((lease->unannounced & kind) == 0 || lease->turns_ms[0] > holder->now_ms)
+        return false;
+    take_turn(holder, lease);
+    pace_packet(holder);
+    lease->unannounced &= (uint8_t)~kind;
+    lease->packet |= kind;
+    return true;
 }
 
-void holder_announce_acquired(const struct holder *holder, struct lease *lease, enum packet kinds)
+void holder_announce_acquired(struct holder *holder, struct lease *lease, enum packet kinds)
 {
     lease->unannounced = lease->first_kinds = kinds_of(lease) & (uint8_t)kinds;
     lease->acquired_ms = holder->now_ms;
     lease->turns_ms[0] = 0;
-    choose_announcements(holder, lease);
+    for (unsigned kind = PACKET_TO_ALL; kind <= PACKET_REPLY; kind <<= 1)
+        choose_announcement(holder, lease, kind);
 }
 
 void holder_request_announcement(const struct holder *holder, struct lease *lease)
@@ -219,7 +240,7 @@ int64_t holder_next_packet_ms(const struct holder *holder)
     int64_t next_ms = INT64_MAX;
     FOR_EACH_LEASE (holder, lease) {
         int64_t due_ms = lease->unannounced != 0 ? lease->turns_ms[0] : next_probe_ms(lease);
-        next_ms = MIN(next_ms, due_ms);
+        next_ms = MIN(next_ms, lease->is_here ? MAX(due_ms, pace_free_ms(holder)) : due_ms);
     }
     return MAX(next_ms, holder->packets_ms);
 }
@@ -240,18 +261,22 @@ static enum holder_need choose_packets(struct holder *holder)
     if (!holder_has_failed(holder))
         holder_read_memory(holder);
     bool leads = !holder_has_failed(holder) && holder_standing(holder, why) == STANDING_LEADS;
-    FOR_EACH_LEASE (holder, lease) {
+    FOR_EACH_LEASE (holder, lease)
         if (!leads || !lease->is_here || lease->valid_until_ms <= holder->now_ms)
             lease->unannounced = PACKET_NONE;
-        if (lease->turns_ms[0] > holder->now_ms)
+    for (unsigned kind = PACKET_TO_ALL; kind <= PACKET_REPLY; kind <<= 1)
+        FOR_EACH_LEASE (holder, lease)
+            if (announcements < ANNOUNCEMENTS_MAX && pace_free_ms(holder) <= holder->now_ms)
+                announcements += choose_announcement(holder, lease, kind);
+    FOR_EACH_LEASE (holder, lease) {
+        if (lease->packet != PACKET_NONE || probes == PROBES_MAX ||
+            next_probe_ms(lease) > holder->now_ms ||
+            (lease->is_here && pace_free_ms(holder) > holder->now_ms))
             continue;
-        if (lease->unannounced != 0 && announcements < ANNOUNCEMENTS_MAX) {
-            announcements++;
-            choose_announcements(holder, lease);
-        } else if (next_probe_ms(lease) <= holder->now_ms && probes < PROBES_MAX) {
-            probes++;
-            choose_probe_packet(holder, lease);
-        }
+        probes++;
+        choose_probe_packet(holder, lease);
+        if (lease->is_here)
+            pace_packet(holder);
     }
     return holder_await(holder, NEED_PACKETS, end_burst);
 }

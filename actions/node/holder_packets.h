@@ -5,7 +5,7 @@
 #include "actions/node/holder_stage.h"
 
 /* Sets lease.packet to those of these kinds that may be sent at once. The others follow. */
-void holder_announce_acquired(const struct holder *holder, struct lease *lease, enum packet kinds);
+void holder_announce_acquired(struct holder *holder, struct lease *lease, enum packet kinds);
 void holder_request_announcement(const struct holder *holder, struct lease *lease);
 void holder_begin_probe(struct lease *lease, int64_t at_ms);
 bool holder_probe_has_ended(const struct holder *holder, struct lease *lease);

@@ -339,17 +339,17 @@ static void announce(const struct system *system, const struct link_facts *link,
         send_arp(system, link, broadcast, ARPOP_REQUEST, address, link->routers[i]);
 }
 
-void neighbours_send(struct system *system)
+static void send_packets(struct system *system, unsigned kinds)
 {
     const struct holder *holder = &system->holder;
     for (const struct lease *lease = holder->leases; lease < holder->leases + holder->count;
          lease++) {
         struct link_facts *link =
-            lease->packet == PACKET_NONE ? NULL : link_of(system, &lease->address);
+            (lease->packet & kinds) == 0 ? NULL : link_of(system, &lease->address);
         if (link == NULL || link->index == 0)
             continue;
         if ((lease->packet & PACKET_ANNOUNCEMENT) != 0) {
-            announce(system, link, lease->address.bytes, lease->packet);
+            announce(system, link, lease->address.bytes, lease->packet & kinds);
         } else if (lease->packet == PACKET_PROBE) {
             ask(system, link, lease->address.bytes);
         } else if (lease->packet == PACKET_UNICAST_PROBE) {
@@ -360,6 +360,13 @@ void neighbours_send(struct system *system)
             link->asked_ms = holder->now_ms;
         }
     }
+}
+
+/* A switch may pass only the first packets of a burst. */
+void neighbours_send(struct system *system)
+{
+    send_packets(system, PACKET_TO_ALL);
+    send_packets(system, ~(unsigned)PACKET_TO_ALL);
 }
 
 /* ---------------------------------------------------------------- pinned addresses */

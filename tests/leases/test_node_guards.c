@@ -41,8 +41,8 @@ static struct link {
 static struct {
     int64_t at_ms;
     enum packet kind;
-} packets[64];
-static size_t packet_count;
+} packets[64], all[64]; /* of the first address, and of each */
+static size_t packet_count, all_count;
 
 static void answer_packet(const struct lease *lease)
 {
@@ -74,6 +74,16 @@ static void record_packets(const struct lease *lease)
     }
 }
 
+static void record_all_packets(void)
+{
+    for (int32_t i = 0; i < holder.count; i++)
+        for (unsigned kind = 1; kind <= PACKET_UNICAST_PROBE; kind <<= 1)
+            if ((holder.leases[i].packet & kind) != 0 && all_count < COUNT_OF(all)) {
+                all[all_count].at_ms = kernel.now_ms;
+                all[all_count++].kind = kind;
+            }
+}
+
 static void finish(enum holder_need need)
 {
     for (; need != NEED_NOTHING; need = holder_step(&holder, kernel.now_ms)) {
@@ -83,6 +93,7 @@ static void finish(enum holder_need need)
         }
         if (need == NEED_PACKETS) {
             record_packets(&holder.leases[0]);
+            record_all_packets();
             answer_packet(&holder.leases[0]);
         }
         kernel_perform(&kernel, &holder, need, need == failing_need);
@@ -295,6 +306,36 @@ TEST(an_address_causes_at_most_three_packets_a_second, .rows = 4)
         ck_assert_uint_eq(count_packets(kind), 2);
     for (size_t i = 3; i < packet_count; i++)
         ck_assert_int_gt(packets[i].at_ms - packets[i - 3].at_ms, 1000);
+}
+
+/* A switch may pass only 15 packets a second, and would drop the same ones in each round. */
+TEST(repeated_announcements_share_a_pace_and_begin_with_each_address)
+{
+    static struct kernel_address addresses[CAPACITY];
+    int64_t last_first_ms = 0;
+    int total = 0, firsts = 0;
+    char line[64];
+    kernel.addresses = addresses;
+    kernel.count = CAPACITY;
+    send_line("hold 1 7 b 9000 8000 ^10.0.0.0@eth0/9000 ^10.0.0.1@eth0/9000 ^10.0.0.2@eth0/9000 "
+              "^10.0.0.3@eth0/9000");
+    run_until(kernel.now_ms + 20000);
+    all_count = 0;
+    int64_t begin_ms = kernel.now_ms;
+    for (int i = 0; i < CAPACITY; i++) {
+        text_format(line, sizeof(line), "announce 10.0.0.%d@eth0", i);
+        send_line(line);
+    }
+    run_until(begin_ms + 5000);
+    for (size_t i = 0; i < all_count; i++) {
+        total += all[i].at_ms < begin_ms + 500;
+        firsts += all[i].kind == PACKET_TO_ALL;
+        last_first_ms = all[i].kind == PACKET_TO_ALL ? all[i].at_ms : last_first_ms;
+    }
+    ck_assert_uint_eq(all_count, 3 * (size_t)CAPACITY);
+    ck_assert_int_eq(firsts, CAPACITY);
+    ck_assert_int_lt(last_first_ms - begin_ms, 100);
+    ck_assert_int_le(total, 10);
 }
 
 static const struct {
