@@ -94,8 +94,9 @@ TEST(dead_neighbours_cost_others_nothing, .rows = 4)
         char dead[32];
         text_format(dead, sizeof(dead), "%s%d", hosts->dead, i % 50);
         ping_drop(start(dead));
-        start(hosts->alive);
     }
+    for (int i = 0; i < MANY; i++)
+        start(hosts->alive);
     await_results(MANY);
     ck_assert_int_eq(answered, MANY);
 }
