@@ -31,6 +31,8 @@ struct link_probe {
     char problem[TEXT_SIZE];
     uint8_t beacon[BEACON_SIZE];
     uint32_t beacon_count;
+    struct ip_address peer;
+    bool has_peer;
 };
 
 static void on_answer(void *data, const uint8_t mac[MAC_SIZE])
@@ -95,7 +97,8 @@ static int ask(struct link_probe *probe, size_t i, const char *address)
                                       .data = probe};
     if (!neighbour_parse_address(address, &question->address))
         return ERR_NOT_FOUND;
-    int err = i == GATEWAY ? segment_find_gateway(&question->address, &segment)
+    int err = i == GATEWAY ? segment_find_gateway(&question->address,
+                                                  probe->has_peer ? &probe->peer : NULL, &segment)
                            : segment_find(&question->address, &segment);
     if (err != ERR_OK)
         return err;
@@ -140,9 +143,11 @@ void link_probe_start(struct link_probe *probe, const Ephor__LinkProbe *request)
         probe->result.beacon.data = memcpy(probe->beacon, request->beacon.data, BEACON_SIZE);
         probe->result.beacon.len = BEACON_SIZE;
     }
+    probe->has_peer = neighbour_parse_address(request->peer, &probe->peer);
     timer_start(probe->end, request->wait_ms, 0);
     if (!ask_required(probe, GATEWAY, request->gateway) ||
-        (request->peer[0] != '\0' && !ask_required(probe, PEER, request->peer)))
+        (request->asks_peer && request->peer[0] != '\0' &&
+         !ask_required(probe, PEER, request->peer)))
         return;
     for (size_t i = 0; i < request->n_vips && FIRST_VIP + i < QUESTIONS_MAX; i++)
         ask(probe, FIRST_VIP + probe->result.n_vips++, request->vips[i]);

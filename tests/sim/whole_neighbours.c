@@ -36,8 +36,10 @@ int segment_find(const struct ip_address *address, struct segment *segment)
     return c->host->is_unplugged && !c->whole->link.hides_cable ? ERR_CLOSED : ERR_OK;
 }
 
-int segment_find_gateway(const struct ip_address *gateway, struct segment *segment)
+int segment_find_gateway(const struct ip_address *gateway, const struct ip_address *partner,
+                         struct segment *segment)
 {
+    (void)partner;
     return segment_find(gateway, segment);
 }
 

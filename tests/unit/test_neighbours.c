@@ -103,17 +103,37 @@ TEST(a_default_router_is_found_outside_of_the_networks, .rows = 2)
         return;
     ck_assert(neighbour_parse_address(_i == 0 ? "192.0.2.1" : "fe80::1", &router));
     ck_assert(neighbour_parse_address(_i == 0 ? "192.0.2.2" : "fe80::2", &other));
-    ck_assert_int_eq(segment_find_gateway(&router, &s), ERR_NOT_FOUND);
+    ck_assert_int_eq(segment_find_gateway(&router, NULL, &s), ERR_NOT_FOUND);
     run_in(0, "ip route add default via 192.0.2.1 dev br0 onlink\n"
               "ip route add default via fe80::1 dev br0");
-    ck_assert_int_eq(segment_find_gateway(&router, &s), ERR_OK);
+    ck_assert_int_eq(segment_find_gateway(&router, NULL, &s), ERR_OK);
     ck_assert_str_eq(s.interface, "br0");
     known = s;
     s.index = 0;
-    ck_assert_int_eq(segment_find_gateway(&other, &s), ERR_NOT_FOUND);
+    ck_assert_int_eq(segment_find_gateway(&other, NULL, &s), ERR_NOT_FOUND);
     ck_assert_int_eq(segment_find(&router, &s), ERR_NOT_FOUND);
     run_in(0, "ip route del default; ip -6 route del default");
-    ck_assert_int_eq(segment_find_gateway(&router, &known), _i == 0 ? ERR_NOT_FOUND : ERR_OK);
+    ck_assert_int_eq(segment_find_gateway(&router, NULL, &known), _i == 0 ? ERR_NOT_FOUND : ERR_OK);
+}
+
+TEST(of_two_links_with_the_same_router_that_of_the_partner_counts)
+{
+    struct ip_address router, partner, stranger;
+    struct segment s = {.index = 0};
+    if (!segment_init())
+        return;
+    ck_assert(neighbour_parse_address("fe80::1", &router));
+    ck_assert(neighbour_parse_address("fd31::2", &partner));
+    ck_assert(neighbour_parse_address("fd32::2", &stranger));
+    run_in(0, "ip link add second type veth peer name cable; ip link set second up\n"
+              "ip link set cable up; ip route add fd31::/64 dev br0\n"
+              "ip route add fd32::/64 dev cable\n"
+              "ip route add default via fe80::1 dev br0 metric 200\n"
+              "ip route add default via fe80::1 dev second metric 100");
+    ck_assert_int_eq(segment_find_gateway(&router, &partner, &s), ERR_OK);
+    ck_assert_str_eq(s.interface, "br0");
+    segment_find_gateway(&router, &stranger, &s);
+    ck_assert_str_eq(s.interface, "second");
 }
 
 TEST(a_link_without_carrier_is_told_from_none)

@@ -63,7 +63,7 @@ int ask_cluster_takeover(const struct ctl *ctl)
     if (!ctl->is_json)
         warn_of_running_partner(ctl);
     if (!ctl->is_json)
-        puts("This controller will go on without the other one, which rejoins by itself later.\n"
+        puts("A takeover lets this controller go on without the other one, which rejoins later.\n"
              "Make sure that the other machine is off or disconnected from all clients:\n"
              "otherwise both machines will answer for the addresses.");
     if (!ctl->is_json && ctl->accepts_loss)

@@ -139,7 +139,7 @@ static bool print_role(const json_t *cluster, const json_t *pair)
                                           : "Not all holders confirm their addresses to it.");
     else if (strcmp(role, "watcher") == 0)
         out_line("This controller is a watcher: it only checks and notifies, because %s. It acts "
-                 "again when that ends.",
+                 "again when the cause ends.",
                  json_text(pair, "role_reason"));
     return role[0] != '\0';
 }

@@ -73,7 +73,7 @@ static int test_gateway(const char *gateway, struct errbuf *e)
 {
     struct gateway_test test = {.question = {.names_us = true, .cb = on_answer, .data = &test}};
     int err = neighbour_parse_address(gateway, &test.question.address)
-                  ? segment_find_gateway(&test.question.address, &test.segment)
+                  ? segment_find_gateway(&test.question.address, NULL, &test.segment)
                   : ERR_NOT_FOUND;
     if (err == ERR_NOT_FOUND)
         return err_set(e, ERR_REFUSED,

@@ -28,9 +28,15 @@ int64_t pair_gateway_late_ms(const struct quorum *q)
 
 void pair_gateway_send(struct quorum *q, Ephor__LinkProbe *probe)
 {
+    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
+    char peer[TEXT_SIZE] = "";
+    if (partner != NULL)
+        text_split_port(partner->address, peer, sizeof(peer), &(uint16_t){0});
+    probe->peer = peer;
     probe->gateway = roster_gateway(engine_members(q->engine));
     probe->wait_ms = (uint32_t)q->fresh_ms / 4;
     link_send(q->checkers[0].link, MESSAGE_OF(LINK_PROBE, link_probe, probe), -1);
+    probe->peer = NULL;
     q->pair.probed_ms = q->checkers[0].link == NULL ? 0 : now_mono_ms();
 }
 

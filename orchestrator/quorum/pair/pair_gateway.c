@@ -2,7 +2,6 @@
  * late, and otherwise now and then, so that a wrong address is reported before it matters. */
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
-#include "orchestrator/base/text.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
@@ -34,11 +33,8 @@ static void send_probe(struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
     Ephor__LinkProbe probe = EPHOR__LINK_PROBE__INIT;
-    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
-    char peer[TEXT_SIZE] = "", *vips[PROBED_VIPS_MAX];
-    if (partner != NULL)
-        text_split_port(partner->address, peer, sizeof(peer), &(uint16_t){0});
-    probe.peer = peer;
+    char *vips[PROBED_VIPS_MAX];
+    probe.asks_peer = true;
     probe.vips = vips;
     for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < PROBED_VIPS_MAX;
          i++)

@@ -17,12 +17,15 @@ enum { ANSWER_SIZE = 4096 };
 struct route_question {
     struct nlmsghdr head;
     struct rtmsg route;
+    struct rtattr link_attribute;
+    int link; /* 0: any */
     struct rtattr attribute;
     uint8_t address[16];
 };
 
 /* The route itself (RTM_F_FIB_MATCH): of an own address it names the interface that has it. */
-static ssize_t ask_kernel(int fd, const struct ip_address *address, void *answer, size_t size)
+static ssize_t ask_kernel(int fd, const struct ip_address *address, int link, void *answer,
+                          size_t size)
 {
     size_t length = address->is_v6 ? 16 : 4;
     struct route_question q = {
@@ -30,6 +33,8 @@ static ssize_t ask_kernel(int fd, const struct ip_address *address, void *answer
         .route = {.rtm_family = address->is_v6 ? AF_INET6 : AF_INET,
                   .rtm_dst_len = (unsigned char)(8 * length),
                   .rtm_flags = RTM_F_FIB_MATCH},
+        .link_attribute = {.rta_type = RTA_OIF, .rta_len = RTA_LENGTH(sizeof(link))},
+        .link = link,
         .attribute = {.rta_type = RTA_DST, .rta_len = (unsigned short)RTA_LENGTH(length)}};
     memcpy(q.address, address->bytes, length);
     q.head.nlmsg_len = (uint32_t)(offsetof(struct route_question, address) + length);
@@ -89,13 +94,13 @@ static int look_at(int fd, struct segment *segment)
     return is_up ? ERR_OK : ERR_CLOSED;
 }
 
-static int find_route(const struct ip_address *address, const struct ip_address *router,
+static int find_route(const struct ip_address *address, const struct ip_address *router, int link,
                       struct segment *segment)
 {
     _Alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
     int netlink = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
     int inet = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    ssize_t size = netlink < 0 ? -1 : ask_kernel(netlink, address, answer, sizeof(answer));
+    ssize_t size = netlink < 0 ? -1 : ask_kernel(netlink, address, link, answer, sizeof(answer));
     int err = size < 0 || inet < 0 ? ERR_IO : ERR_NOT_FOUND;
     if (err != ERR_IO)
         segment->index = read_route((const struct nlmsghdr *)(void *)answer, (size_t)size, router,
@@ -118,17 +123,21 @@ static bool is_link_local(const struct ip_address *address)
 int segment_find(const struct ip_address *address, struct segment *segment)
 {
     *segment = (struct segment){.index = 0};
-    return is_link_local(address) ? ERR_NOT_FOUND : find_route(address, NULL, segment);
+    return is_link_local(address) ? ERR_NOT_FOUND : find_route(address, NULL, 0, segment);
 }
 
 /* The route to an onlink gateway leads through itself. That to an address for documentation
  * (RFC 3849) is the default one; nothing is sent to it. */
-int segment_find_gateway(const struct ip_address *gateway, struct segment *segment)
+int segment_find_gateway(const struct ip_address *gateway, const struct ip_address *partner,
+                         struct segment *segment)
 {
     static const struct ip_address anywhere = {.is_v6 = true, .bytes = {0x20, 0x01, 0x0d, 0xb8}};
     int known = segment->index, err = segment_find(gateway, segment);
+    struct segment shared;
+    if (is_link_local(gateway) && partner != NULL && segment_find(partner, &shared) == ERR_OK)
+        err = find_route(&anywhere, gateway, shared.index, segment);
     if (err == ERR_NOT_FOUND)
-        err = find_route(is_link_local(gateway) ? &anywhere : gateway, gateway, segment);
+        err = find_route(is_link_local(gateway) ? &anywhere : gateway, gateway, 0, segment);
     if (err != ERR_NOT_FOUND || known == 0 || !is_link_local(gateway))
         return err;
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);

@@ -18,7 +18,9 @@ struct segment {
 int segment_find(const struct ip_address *address, struct segment *segment);
 
 /* This also finds a default router that is link-local, or outside of the link's networks.
- * `segment` has the previous result or zeros, because the route to a router may expire. */
-int segment_find_gateway(const struct ip_address *gateway, struct segment *segment);
+ * `segment` has the previous result or zeros, because the route to a router may expire.
+ * If several links have such a router, that of the partner counts; it may be NULL. */
+int segment_find_gateway(const struct ip_address *gateway, const struct ip_address *partner,
+                         struct segment *segment);
 
 #endif
