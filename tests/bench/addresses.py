@@ -140,10 +140,10 @@ class Contender:
 
 class Ephor(Contender):
     def __init__(self, build: str, count: int, version: int, has_program: bool, is_fast: bool = False,
-                 ephord: str = "") -> None:
-        program = os.path.join(build, "ephor-node") if has_program else ""
+                 programs: str = "") -> None:
+        program = os.path.join(programs or build, "ephor-node") if has_program else ""
         super().__init__(build, count, version, {"LAB_CONTROLLERS": "3", "LAB_NODE_PROGRAM": program,
-                                                 "EPHORD": ephord or os.path.join(build, "ephord")})
+                                                 "EPHORD": os.path.join(programs or build, "ephord")})
         members = '( { node = "n1"; priority = 100; }, { node = "n2"; priority = 50; } )'
         for home in ("", "c2", "c3"):
             with open(self.lab.path(home, "ephor.conf"), "r+", encoding="utf-8") as file:

@@ -40,6 +40,16 @@ TICK_US = 1e6 / os.sysconf("SC_CLK_TCK")
 CORES = os.cpu_count()
 BLACKBOX = "prometheus-blackbox-exporter"
 NODES = 64  # as many addresses: connections that are over keep their ports for a while
+PINGS = 3  # of an icmp check
+# A machine's own settings may prefer P-384, whose cost hides everything else.
+X25519_CONF = """openssl_conf = init
+[init]
+ssl_conf = ssl
+[ssl]
+system_default = tls
+[tls]
+Groups = X25519:P-256
+"""
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
 
@@ -88,6 +98,7 @@ class Ephor:
                     **(bench.snmp.questions if kind in snmp_agent.OPTIONS else {}),
                     "http": f'type = "http"; url = "http://$ADDRESS$:{bench.port}/";',
                     "grpc": f'type = "grpc"; host = "127.0.0.1"; port = {getattr(bench, "grpc_port", 0)};',
+                    "icmp": f'type = "icmp"; packets = {PINGS};',
                     "https keepalive": https + " keepalive = true;",
                     "https": https}[kind]
         nodes = "\n".join(f'n{i} : {{ address = "127.0.{(i + 1) // 256}.{(i + 1) % 256}"; transport = "none"; }};'
@@ -271,7 +282,8 @@ class Blackbox:
         self.kind, self.bench, port = kind, bench, free_port()
         path = os.path.join(bench.dir, "blackbox.yml")
         write(path, "modules: { tcp: { prober: tcp }, grpc: { prober: grpc, grpc: { preferred_ip_protocol: ip4 } }, "
-              "http: { prober: http, http: { preferred_ip_protocol: ip4 } } }\n")
+              "http: { prober: http, http: { preferred_ip_protocol: ip4 } }, https: { prober: http, http: { "
+              f"preferred_ip_protocol: ip4, tls_config: {{ ca_file: {bench.dir}/tls.pem }} }} }} }}\n")
         self.process = subprocess.Popen(
             [BLACKBOX, f"--config.file={path}",
              f"--web.listen-address=127.0.0.1:{port}"], stderr=subprocess.DEVNULL)
@@ -290,6 +302,8 @@ class Blackbox:
         target = f"127.0.0.{i % NODES + 1}:{self.bench.port}"
         if self.kind == "grpc":
             target = f"127.0.0.1:{self.bench.grpc_port}"
+        if self.kind == "https":
+            target = self.bench.tls_url
         self.connection.request("GET", f"/probe?module={self.kind}&target={target}")
         return b"\nprobe_success 1" in self.connection.getresponse().read()
 
@@ -308,13 +322,16 @@ class Blackbox:
 
 
 class Haproxy:
-    """Checks of tcp, one server for each."""
+    """Checks of tcp or https, one server for each."""
 
-    def __init__(self, bench, checks, interval_s):
+    def __init__(self, bench, checks, interval_s, kind="tcp"):
         self.rate = checks / interval_s
         path = os.path.join(bench.dir, "haproxy.cfg")
-        servers = "\n".join(f" server s{i} 127.0.0.1:{bench.port} check inter {interval_s}s"
-                            for i in range(checks))
+        target = f"127.0.0.1:{bench.port}"
+        if kind == "https":
+            target = f"{bench.tls_url.split('/')[2]} ssl verify required ca-file {bench.tls.certificate}"
+        servers = " option httpchk GET /\n" * (kind == "https") + "\n".join(
+            f" server s{i} {target} check inter {interval_s}s" for i in range(checks))
         write(path, f"defaults\n mode tcp\n timeout connect 5s\n timeout client 5s\n"
               f" timeout server 5s\nlisten l\n bind 127.0.0.1:{free_port()}\n{servers}\n")
         self.process = subprocess.Popen(["haproxy", "-q", "-f", path])
@@ -332,6 +349,33 @@ class Haproxy:
         self.process.wait(30)
 
 
+class Fping:
+    """As many pings to as many hosts as Ephor sends. The kernel counts them."""
+
+    def __init__(self, bench, hosts, interval_s):
+        path = os.path.join(bench.dir, "hosts")
+        write(path, "".join(f"127.0.{(i + 1) // 256}.{(i + 1) % 256}\n" for i in range(hosts)))
+        self.process = subprocess.Popen(["fping", "-q", "-l", "-p", str(1000 * interval_s // PINGS), "-i", "0.1",
+                                         "-f", path], stderr=subprocess.DEVNULL)
+        atexit.register(self.process.terminate)
+
+    @staticmethod
+    def count():
+        with open("/proc/net/snmp", encoding="ascii") as f:
+            names, values = (line.split() for line in f if line.startswith("Icmp:"))
+        return int(values[names.index("InEchos")])
+
+    def measure(self, seconds):
+        count, cpu = self.count(), tree_cpu_us(self.process.pid)
+        time.sleep(seconds)
+        count, cpu = self.count() - count, tree_cpu_us(self.process.pid) - cpu
+        return cpu / max(count, 1) * PINGS, count / seconds / PINGS, 0
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait(30)
+
+
 class TlsServer:
     """An nginx, whose certificate is in a bundle with the CAs of the system."""
 
@@ -342,10 +386,12 @@ class TlsServer:
                         "-addext", "subjectAltName=IP:127.0.0.1"], cwd=bench.dir, capture_output=True, check=True)
         with open(SYSTEM_CAS, encoding="utf-8") as cas, open(self.certificate, encoding="utf-8") as own:
             write(os.path.join(bench.dir, "bundle.pem"), cas.read() + own.read())
+        os.environ["OPENSSL_CONF"] = os.path.join(bench.dir, "openssl.cnf")
+        write(os.environ["OPENSSL_CONF"], X25519_CONF)
         folders = " ".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         write(os.path.join(bench.dir, "nginx.conf"), f"""
 daemon off; master_process off; pid nginx.pid; events {{ }}
-http {{ access_log off; {folders}
+http {{ access_log off; ssl_protocols TLSv1.2 TLSv1.3; ssl_ecdh_curve X25519:prime256v1; {folders}
   server {{ listen 127.0.0.1:{port} ssl; ssl_certificate tls.pem; ssl_certificate_key tls.key; return 200 ok; }} }}
 """)
         self.process = subprocess.Popen(["nginx", "-p", bench.dir, "-c", "nginx.conf", "-e", "stderr"])
@@ -455,10 +501,30 @@ def run_round(bench, seconds):
         take("ephor grpc", ephor, lambda: Ephor(bench, "grpc", 5 * checks // 2, 1))
         take("blackbox grpc", BLACKBOX, lambda: Blackbox(bench, "grpc"))
         server.stop()
+    more_cost, more_memory = run_common_round(bench, seconds)
+    return cost | more_cost, memory | more_memory
+
+
+def run_common_round(bench, seconds):
+    """https and icmp, also at ten times the size."""
+    checks, cost, memory = bench.checks, {}, {}
+
+    def take(name, program, make):
+        if shutil.which(program):
+            cost[name], _, _, memory[name] = measure(make(), seconds)
+
+    ephor = os.path.join(bench.build, "ephord")
     if bench.tls is not None:
-        cost["curl tls"] = limit_us(bench, "https", spawns, bench.tls_url, bench.tls.certificate)
+        cost["curl tls"] = limit_us(bench, "https", int(100 * seconds), bench.tls_url, bench.tls.certificate)
         take("ephor https kept", ephor, lambda: Ephor(bench, "https keepalive", checks // 2, 1))
         take("ephor https", ephor, lambda: Ephor(bench, "https", checks // 2, 1))
+        take("haproxy https", "haproxy", lambda: Haproxy(bench, checks // 2, 1, "https"))
+        take("blackbox https", BLACKBOX, lambda: Blackbox(bench, "https"))
+        take("ephor https many", ephor, lambda: Ephor(bench, "https", 5 * checks, 5))
+    if os.geteuid() == 0:
+        take("ephor icmp", ephor, lambda: Ephor(bench, "icmp", 10 * checks, 5, hosts=10 * checks))
+        take("fping", "fping", lambda: Fping(bench, 10 * checks, 5))
+        take("ephor icmp few", ephor, lambda: Ephor(bench, "icmp", checks, 5, hosts=checks))
     return cost, memory
 
 
@@ -514,6 +580,7 @@ def main():
     parser.add_argument("--attempts", type=int, default=50, help="rates tried for the highest one, at most")
     parser.add_argument("--highest", action="store_true", help="look for the highest rates as well")
     parser.add_argument("--http", action="store_true", help="only compare http with the paced libcurl loop")
+    parser.add_argument("--common", action="store_true", help="only measure https and icmp")
     bench = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends what was started, too
     bench.build = os.path.abspath(bench.build)
@@ -530,7 +597,8 @@ def main():
         bench.snmp = snmp_agent.Agent(bench.dir, free_port()) if snmp_agent.is_installed() else None
         rounds = []
         for i in range(bench.rounds):
-            rounds.append((run_http_round if bench.http else run_round)(bench, bench.seconds))
+            run = run_http_round if bench.http else run_common_round if bench.common else run_round
+            rounds.append(run(bench, bench.seconds))
             for name, cost in rounds[-1][0].items():
                 result_add(cost, name)
             print(f"round {i + 1}: {json.dumps({k: round(v, 1) for k, v in rounds[-1][0].items()})}",

@@ -37,7 +37,7 @@ class Part(NamedTuple):
 CHECKS = {"single": ("load", "memory", "disk", "process"), "setup": ("load", "memory", "disks")}
 STEPS = ("gap", "logins", "failover")
 PARTS = {"sshd": Part(50, ("single", "setup"), ()), "500": Part(500, ("single", "setup"), ("logins",)),
-         "5000": Part(5000, ("setup",), STEPS)}
+         "5000": Part(5000, ("setup",), STEPS), "release": Part(5000, ("setup",), ("logins",))}
 
 
 def read_name(pid: int) -> str:
@@ -215,8 +215,9 @@ class Trial:
 def run_part(name: str, args: argparse.Namespace) -> None:
     """Each set of checks has a lab of its own. They share the time at rest, in which they hardly load the machine."""
     part = PARTS[name]
+    programs = os.path.abspath(args.release) if name == "release" else args.build
     with contextlib.ExitStack() as stack:
-        trials = [Trial(Fleet(stack, args.build, args.hosts or part.hosts, checks, name == "sshd"), name)
+        trials = [Trial(Fleet(stack, args.build, args.hosts or part.hosts, checks, name == "sshd", programs), name)
                   for checks in args.checks or part.checks]
         for trial in trials:
             stack.enter_context(trial.keep_log())
@@ -237,6 +238,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=optimized_build, required=True)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; all, if none is given")
+    parser.add_argument("--release", help="the folder with the programs of the part 'release'")
     parser.add_argument("--hosts", type=int, help="another number of hosts")
     parser.add_argument("--checks", nargs="+", choices=CHECKS, help="single built-in checks, or those of setup")
     parser.add_argument("--steps", nargs="*", choices=STEPS, help="what follows the time at rest, on the stand-in")
@@ -247,13 +249,15 @@ def main() -> None:
     args.build = os.path.abspath(args.build)
     if unknown := set(args.parts) - set(PARTS):
         parser.error(f"there is no part '{unknown.pop()}'; choose from {', '.join(PARTS)}")
+    if "release" in args.parts and not args.release:
+        parser.error("the part 'release' needs --release")
     if os.geteuid() != 0:
         exit_skipped("needs root, for network namespaces")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # This removes the labs, too.
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     try:
-        for name in args.parts or PARTS:
+        for name in args.parts or [name for name in PARTS if name != "release" or args.release]:
             run_part(name, args)
     except Skipped as reason:
         exit_skipped(str(reason))

@@ -86,7 +86,9 @@ class Fleet:
     """Real hosts each run sshd and NRPE. Otherwise the stand-in answers for all, only the first runs NRPE, and the
     controller also guards a service."""
 
-    def __init__(self, stack: contextlib.ExitStack, build: str, count: int, checks: str, is_real: bool) -> None:
+    def __init__(self, stack: contextlib.ExitStack, build: str, count: int, checks: str, is_real: bool,
+                 programs: str) -> None:
+        self.programs = programs  # the folder with ephord and ephorctl
         self.count, self.checks, self.is_real = count, checks, is_real
         self.nrpe_count = count if is_real else 1
         self.requests = 0  # the checks of a host that use SSH
@@ -139,7 +141,7 @@ class Fleet:
                                                    self.dir / "ed25519"])
 
     def read_setup(self) -> str:
-        text: str = self.lab.lab("in", "c1", f"{self.lab.build}/ephorctl", "setup", "--monitor", "--dry-run", "--yes",
+        text: str = self.lab.lab("in", "c1", f"{self.programs}/ephorctl", "setup", "--monitor", "--dry-run", "--yes",
                                  "--config", self.dir / "setup/ephor.conf", "--node", "n1=10.77.0.11")
         return text[text.index("templates :"):text.rindex("};") + 2]
 
@@ -165,7 +167,7 @@ class Fleet:
             f'receivers : {{ ops : {{ type = "command"; command = [ "{receiver}" ]; }}; }};\n' +
             (f"nodes : {{\n{nodes}}};\n" if self.is_real else f"nodes : {{\n{nodes}{SERVICE_NODES}}};{SERVICE}"))
         self.lab.env["EPHORD"] = self.write_script(
-            "ephord", f'echo 0 >{self.ephor.path}/cgroup.procs && exec {self.lab.env["EPHORD"]} "$@"')
+            "ephord", f'echo 0 >{self.ephor.path}/cgroup.procs && exec {self.programs}/ephord "$@"')
         self.lab.spawn()
 
     def ask_stand_in(self, command: str = "?") -> dict[str, int]:

@@ -32,16 +32,17 @@ def count_wakeups(pid: int) -> int:
     return total
 
 
-def sample(cluster: Ephor) -> dict[tuple[str, int], tuple[float, int]]:
-    """The processor time and wake-ups so far, by program and process. The service itself is left out."""
+def sample(cluster: Ephor, holder: str) -> dict[tuple[str, str, int], tuple[float, int]]:
+    """The processor time and wake-ups so far, by machine, program and process. The service itself is left out."""
     found = {}
     for host in CONTROLLERS + NODES:
         for pid in map(int, subprocess.check_output(["ip", "netns", "pids", cluster.lab.ns(host)]).split()):
             try:
                 program = os.path.basename(os.readlink(f"/proc/{pid}/exe"))
-                name = program if host in CONTROLLERS else "nodes: " + ("sshd" if "sshd" in program else "leases")
+                part = "controllers" if host in CONTROLLERS else "holder" if host == holder else "standby"
+                name = program if host in CONTROLLERS else "sshd" if "sshd" in program else "leases"
                 if program != "nginx":
-                    found[name, pid] = cpu_seconds([pid]), count_wakeups(pid)
+                    found[part, f"{part}: {name}", pid] = cpu_seconds([pid]), count_wakeups(pid)
             except OSError:  # It has just ended, and its parent has its time.
                 continue
     return found
@@ -50,22 +51,23 @@ def sample(cluster: Ephor) -> dict[tuple[str, int], tuple[float, int]]:
 def measure(cluster: Ephor, seconds: float) -> dict[str, Cost]:
     cluster.settle()
     time.sleep(min(seconds, 10))  # Addresses are announced, and members asked whether they are ready.
-    before, begun = sample(cluster), time.monotonic()
+    holder = f"n{cluster.holder()}"
+    before, begun = sample(cluster, holder), time.monotonic()
     time.sleep(seconds)
     seconds = time.monotonic() - begun
     costs: dict[str, Cost] = collections.defaultdict(lambda: Cost(0, 0))
-    for key, (cpu, wakeups) in sorted(sample(cluster).items()):
+    for key, (cpu, wakeups) in sorted(sample(cluster, holder).items()):
         cpu_before, wakeups_before = before.get(key, (0, 0))
-        for name in (key[0], "total"):
+        for name in (key[0], key[1], "total"):
             costs[name] = Cost(costs[name].percent + 100 * (cpu - cpu_before) / seconds,
                                costs[name].wakeups + (wakeups - wakeups_before) / seconds)
     return costs
 
 
 def print_table(columns: dict[str, dict[str, Cost]]) -> None:
-    print(f"{'% of a core, wake-ups/s':<24}" + "".join(f"{name:>16}" for name in columns))
+    print(f"{'% of a core, wake-ups/s':<30}" + "".join(f"{name:>16}" for name in columns))
     for row in sorted({row for costs in columns.values() for row in costs}):
-        print(f"{row:<24}" + "".join(f"{c[row].percent:>10.2f}{c[row].wakeups:>6.0f}" for c in columns.values()))
+        print(f"{row:<30}" + "".join(f"{c[row].percent:>10.2f}{c[row].wakeups:>6.0f}" for c in columns.values()))
 
 
 def main() -> None:
@@ -79,13 +81,14 @@ def main() -> None:
     columns = {}
     try:
         for name in args.names or ["release"] * bool(args.release) + ["shell", "ephor-node"]:
-            ephord = os.path.join(os.path.abspath(args.release) if name == "release" else build, "ephord")
-            cluster = Ephor(build, 1, 4, name == "ephor-node", ephord=ephord)
+            programs = os.path.abspath(args.release) if name == "release" else build
+            cluster = Ephor(build, 1, 4, name != "shell", programs=programs)
             try:
                 columns[name] = measure(cluster, args.seconds)
             finally:
                 cluster.close()
-            result_add(columns[name]["total"].percent, f"idle {name}")
+            for part in "controllers", "holder":
+                result_add(columns[name][part].percent, f"idle {name} {part}")
     except Skipped as reason:
         exit_skipped(str(reason))
     print_table(columns)

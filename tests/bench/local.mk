@@ -64,11 +64,12 @@ bench-addresses: all
 	python3 $(srcdir)/tests/bench/addresses.py --build $(builddir) --runs $${RUNS:-3} \
 	  --counts $${COUNTS:-1 20 100 300 1000} $${BENCH_BRIEF:+--counts 1 --versions 4 --runs 1 --rest 1 ephor-node}
 
-# What an idle cluster costs, compared with 0.2.0, which is built with the same flags; needs root; 5 minutes.
-IDLE_RELEASE = $(builddir)/releases/9be8020-bench
+# What an idle cluster costs, compared with 0.4.0, which is built with the same flags; needs root; 5 minutes.
+IDLE_RELEASE = $(builddir)/releases/51da5df-bench
+BUILD_IDLE_RELEASE = test -n "$$BENCH_BRIEF" || CFLAGS="$(CFLAGS)" $(srcdir)/tests/lab/release.sh 51da5df $(IDLE_RELEASE)
 .PHONY: bench-idle
 bench-idle: all
-	test -n "$$BENCH_BRIEF" || CFLAGS="$(CFLAGS)" $(srcdir)/tests/lab/release.sh 9be8020 $(IDLE_RELEASE)
+	$(BUILD_IDLE_RELEASE)
 	python3 $(srcdir)/tests/bench/idle.py --build $(builddir) --release $(IDLE_RELEASE) \
 	  $${BENCH_BRIEF:+--seconds 1 ephor-node}
 
@@ -83,6 +84,7 @@ tests_bench_change_bench_CFLAGS = $(AM_CFLAGS) $(PROTOBUF_C_CFLAGS)
 tests_bench_change_bench_LDADD = $(FLEET_LIBS)
 bench-scale: all tests/bench/trivial tests/bench/change_bench
 	tests/bench/change_bench $${BENCH_BRIEF:+500}
+	python3 $(srcdir)/tests/bench/many_selectors.py --build $(builddir) $${BENCH_BRIEF:+--checks 5}
 	python3 $(srcdir)/tests/bench/scale.py --build $(builddir) --services 10000 --interval 25 --results 20 \
 	  --no-reload $${BENCH_BRIEF:+$(BRIEF_SCALE)}
 	python3 $(srcdir)/tests/bench/scale.py --build $(builddir) --services 50000 \
@@ -96,8 +98,9 @@ tests_bench_stand_in_SOURCES = tests/bench/stand_in.c
 tests_bench_stand_in_LDADD = libbase.a -lssh
 .PHONY: bench-hosts
 bench-hosts: all tests/bench/stand_in
-	python3 $(srcdir)/tests/bench/hosts.py --build $(builddir) $${PARTS:-} \
-	  $${BENCH_BRIEF:+--hosts 3 --interval 2s --seconds 3 --runs 1}
+	$(BUILD_IDLE_RELEASE)
+	python3 $(srcdir)/tests/bench/hosts.py --build $(builddir) --release $(IDLE_RELEASE) $${PARTS:-} \
+	  $${BENCH_BRIEF:+sshd 500 5000 --hosts 3 --interval 2s --seconds 3 --runs 1}
 
 # The failure analysis of 50 nodes and 5,000 services; seconds.
 .PHONY: bench-failures

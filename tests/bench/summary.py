@@ -27,7 +27,7 @@ TITLES = ("what", "value", "competitor", "ratio", "goal")
 # What provides a competitor; all others are part of the benchmark.
 PACKAGES = {"Nagios 4": "nagios4-core", "Nagios 4 page": "nagios4-core nagios4-cgi", "Icinga 2": "icinga2-bin",
             "Prometheus": "prometheus prometheus-blackbox-exporter",
-            "HAProxy": "haproxy", "blackbox exporter": "prometheus-blackbox-exporter",
+            "HAProxy": "haproxy", "fping": "fping", "blackbox exporter": "prometheus-blackbox-exporter",
             "libraft": "libraft-dev", "Keepalived, 1 s": "keepalived", "Keepalived, 0.1 s": "keepalived"}
 
 
@@ -112,6 +112,7 @@ def compare_hosts() -> list[Measure]:
             *(row(fleet, "host", "us", 0.25, "NRPE", f"{fleet}: host, NRPE") for fleet in real),
             *(row(large, what, unit, 10, "500 hosts", f"{small}: {what}")
               for what, unit in (("CPU time at rest", "%"), ("CPU time of logins", "s"), ("memory", "MiB"))),
+            row(large, "CPU time at rest", "%", 0.4, "0.4.0", "release, setup: CPU time at rest"),
             row(large, "failover during logins", "ms", 1.1, "at rest", f"{large}: failover at rest"),
             *(row(fleet, what, "", 0) for what in ("failed connections", "false messages after a start")
               for fleet in (small, large)),
@@ -131,7 +132,11 @@ MEASURES = (
     *compare_checks("CPU time of a grpc check", "ephor grpc", ("blackbox exporter", "blackbox grpc", 0.2)),
     *compare_checks("CPU time of an https check with keepalive", "ephor https kept",
                     ("the same without", "ephor https", 0.1)),
-    *compare_checks("CPU time of an https check", "ephor https", ("bare libcurl loop", "curl tls", None)),
+    *compare_checks("CPU time of an https check", "ephor https", ("bare libcurl loop", "curl tls", None),
+                    ("HAProxy", "haproxy https", 0.5), ("blackbox exporter", "blackbox https", 0.5)),
+    *compare_checks("CPU time of an https check among 1000", "ephor https many", ("among 100", "ephor https", 1)),
+    *compare_checks("CPU time of an icmp check", "ephor icmp", ("fping", "fping", 1),
+                    ("with a tenth of the hosts", "ephor icmp few", 1)),
     *compare_checks("CPU time of an snmp check", "ephor snmp", ("check_snmp", "check_snmp", 0.1)),
     *compare_checks("CPU time of an snmp check with v3", "ephor snmp v3", ("check_snmp", "check_snmp v3", 0.1)),
     Measure("bench-checks", "highest rate of plugins", "/s", "ephor rate", "bare spawn loops", "spawn rate",
@@ -162,8 +167,12 @@ MEASURES = (
       for change in ("last node", "first node", "member", "service")
       for what, unit, figure, goal in (("log entry", "bytes", "bytes", 4000), ("CPU time", "ms", "time", 20))),
     Measure("bench-scale", "late checks during a reload of them", "", "scale late", goal=0),
-    *(Measure("bench-idle", f"idle cluster, {nodes}", "%", f"idle {nodes}", "0.2.0", "idle release", goal)
-      for nodes, goal in (("ephor-node", 0.25), ("shell", None))),
+    *(Measure("bench-scale", f"1,000 selectors, each for {name} of 10,000 nodes", "s", f"selectors {name} tenfold",
+              "a tenth of both", f"selectors {name} usual", 10) for name in ("few", "all")),
+    *(Measure("bench-idle", f"idle {part}, {nodes}", "%", f"idle {nodes} {part}", "0.4.0 with ephor-node",
+              f"idle release {part}", goal)
+      for part, nodes, goal in (("controllers", "ephor-node", 0.5), ("holder", "ephor-node", 0.5),
+                                ("holder", "shell", None))),
     Measure("bench-series", "writing a minute of 10,000 series", "ms", "series write"),
     Measure("bench-failures", "failure analysis of 5,000 services", "s", "failure analysis", goal=10),
     *compare_failovers("service failure", 0.33),
