@@ -24,6 +24,8 @@ enum network_plugin network_plugin_find(char *const *argv, size_t count)
         "check_mysql", "check_nntp", "check_nntps",  "check_pgsql", "check_pop",
         "check_simap", "check_smtp", "check_spop",   "check_ssmtp", NULL};
     for (size_t i = 0; i < count && (i == 0 || is_among(argv[0], wrappers)); i++) {
+        if (strstr(argv[i], "check_") == NULL)
+            continue;
         if (is_among(argv[i], of_host))
             return NETWORK_PLUGIN_OF_HOST;
         if (is_among(argv[i], connections))

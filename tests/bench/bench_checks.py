@@ -355,8 +355,8 @@ class Fping:
     def __init__(self, bench, hosts, interval_s):
         path = os.path.join(bench.dir, "hosts")
         write(path, "".join(f"127.0.{(i + 1) // 256}.{(i + 1) % 256}\n" for i in range(hosts)))
-        self.process = subprocess.Popen(["fping", "-q", "-l", "-p", str(1000 * interval_s // PINGS), "-i", "0.1",
-                                         "-f", path], stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen(["fping", "-q", "-c", str(int(bench.seconds) + 9), "-i", "0.1",
+                                         "-p", str(1000 * interval_s // PINGS), "-f", path], stderr=subprocess.DEVNULL)
         atexit.register(self.process.terminate)
 
     @staticmethod
