@@ -293,6 +293,15 @@ TEST(a_frequent_check_resumes_for_half_a_minute)
     expect_handshake(&check, in_full);
 }
 
+TEST(a_resumed_handshake_offers_only_the_group_that_the_server_chose)
+{
+    char list[] = ":";
+    Ephor__Check check = check_of("https", tls_port, "/groups");
+    check.interval_ms = 5000;
+    expect_handshake(&check, list);
+    ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "HTTP 200");
+}
+
 TEST(a_session_is_not_for_other_demands)
 {
     Ephor__Check check = check_of("https", strange_tls_port, "/");

@@ -12,6 +12,7 @@ struct place {
     uint64_t key;
     int64_t end_ms;       /* The place is free from then on. */
     SSL_SESSION *session; /* NULL: resumption is suspended */
+    int group;            /* of its key exchange, with TLS 1.3; otherwise 0 */
     struct server_certificate certificate;
 };
 
@@ -62,6 +63,12 @@ bool tls_sessions_offer(struct tls_sessions *sessions, uint64_t key, SSL *ssl,
     SSL_SESSION *copy = SSL_SESSION_dup(place->session); /* OpenSSL uses one only once. */
     bool is_offered = copy != NULL && SSL_set_session(ssl, copy) == 1;
     SSL_SESSION_free(copy);
+    /* A key for a group that the server did not choose would cost a round trip, and often more
+     * work than the rest of the handshake. */
+    const char *group =
+        is_offered && place->group != 0 ? SSL_group_to_name(ssl, place->group) : NULL;
+    if (group != NULL)
+        SSL_set1_groups_list(ssl, (char *)(uintptr_t)group);
     return is_offered;
 }
 
@@ -74,7 +81,11 @@ bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, const SSL *s
     if (place == NULL || (place->end_ms > now_ms && place->session == NULL))
         return false;
     SSL_SESSION_free(place->session);
-    *place = (struct place){key, now_ms + TLS_SESSION_MS, session, server_certificate_read(ssl)};
+    int group = SSL_version(ssl) == TLS1_3_VERSION
+                    ? (int)SSL_get_negotiated_group((SSL *)(uintptr_t)ssl)
+                    : 0;
+    *place =
+        (struct place){key, now_ms + TLS_SESSION_MS, session, group, server_certificate_read(ssl)};
     return true;
 }
 
