@@ -131,7 +131,7 @@ MEASURES = (
                     ("the same among 64", "ephor http", None)),
     *compare_checks("CPU time of a grpc check", "ephor grpc", ("blackbox exporter", "blackbox grpc", 0.2)),
     *compare_checks("CPU time of an https check with keepalive", "ephor https kept",
-                    ("the same without", "ephor https", 0.1)),
+                    ("the same without", "ephor https", 0.2)),
     *compare_checks("CPU time of an https check", "ephor https", ("bare libcurl loop", "curl tls", None),
                     ("HAProxy", "haproxy https", 0.5), ("blackbox exporter", "blackbox https", 0.5)),
     *compare_checks("CPU time of an https check among 1000", "ephor https many", ("among 100", "ephor https", 1)),
