@@ -84,7 +84,8 @@ void loop_free(struct loop *loop)
     if (loop == NULL)
         return;
     tcp_probes_close(&loop->tcp_probes);
-    ping_lanes_close(&loop->ping_lanes);
+    if (loop->ping_lanes.close != NULL)
+        loop->ping_lanes.close(&loop->ping_lanes);
     watches_close(&loop->watches);
     spawner_free(loop->spawner);
     while (loop->threads > 0)

@@ -37,9 +37,8 @@ void tcp_probes_close(struct tcp_probes *tcp_probes);
 
 struct ping_lanes { /* sockets that pings share, for IPv4 and IPv6 */
     LIST_HEAD(ping_lane_list, ping_lane) with_room[2];
+    void (*close)(struct ping_lanes *lanes); /* NULL before the first ping */
 };
-
-void ping_lanes_close(struct ping_lanes *lanes);
 
 struct call { /* one that may wait in a queue */
     struct call *next;

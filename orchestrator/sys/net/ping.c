@@ -53,7 +53,7 @@ static void lane_review(struct ping_lane *lane)
     free(lane);
 }
 
-void ping_lanes_close(struct ping_lanes *lanes)
+static void close_lanes(struct ping_lanes *lanes)
 {
     for (size_t i = 0; i < 2; i++)
         for (struct ping_lane *lane = LIST_FIRST(&lanes->with_room[i]), *next; lane != NULL;
@@ -116,6 +116,7 @@ static int lane_open(struct ping_lane **out, struct loop *loop, bool is_v6)
         return err;
     }
     lane->lanes = &loop->ping_lanes;
+    lane->lanes->close = close_lanes;
     watch_set(lane->watch, WATCH_READ | WATCH_CHANGES);
     *out = lane;
     return ERR_OK;
