@@ -113,6 +113,17 @@ TEST(a_rejection_ends_only_its_own_ping_and_at_once, .rows = 4)
     ck_assert_int_eq(answered, 1);
 }
 
+TEST(a_host_may_reply_from_another_address, .rows = 4)
+{
+    const struct hosts *hosts = make_network(_i);
+    run_shell("/usr/sbin/nft 'table inet o { chain c { type filter hook output priority 0;\n"
+              "icmp type echo-reply ip saddr set 10.5.0.9;\n"
+              "icmpv6 type echo-reply ip6 saddr set fd05::9; }; }'");
+    start(hosts->alive);
+    await_results(1);
+    ck_assert_int_eq(answered, 1);
+}
+
 static void tear_down(void)
 {
     loop_free(loop);

@@ -22,14 +22,12 @@ struct ping_lane {
     struct watch *watch;
     struct ping *pings[LANE_WIDTH]; /* by their sequence numbers */
     uint32_t count;
-    uint16_t sequence;
     bool is_listed, is_spent;
 };
 
 struct ping {
     struct ping_lane *lane; /* NULL: The result is known. */
     uint16_t sequence;
-    struct sockaddr_storage to;
     struct timer *timer;
     int err;
     ping_cb *cb;
@@ -74,21 +72,10 @@ static void leave_lane(struct ping *ping, int err)
     ping->err = err;
 }
 
-/* The id of a raw socket may also be that of another program. */
-static bool is_from(const struct sockaddr_storage *from, const struct sockaddr_storage *to)
-{
-    if (from->ss_family == AF_INET)
-        return ((const struct sockaddr_in *)from)->sin_addr.s_addr ==
-               ((const struct sockaddr_in *)to)->sin_addr.s_addr;
-    return from->ss_family != AF_INET6 ||
-           IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)from)->sin6_addr,
-                              &((const struct sockaddr_in6 *)to)->sin6_addr);
-}
-
 static void on_answer(void *data, const struct ping_answer *answer)
 {
     struct ping *ping = ((struct ping_lane *)data)->pings[answer->sequence % LANE_WIDTH];
-    if (ping == NULL || ping->sequence != answer->sequence || !is_from(&answer->from, &ping->to))
+    if (ping == NULL || ping->sequence != answer->sequence)
         return;
     leave_lane(ping, answer->err);
     timer_start(ping->timer, 0, 0);
@@ -124,15 +111,15 @@ static int lane_open(struct ping_lane **out, struct loop *loop, bool is_v6)
 
 /* ---------------------------------------------------------------- pings */
 
-static bool send_on(struct ping_lane *lane, struct ping *ping)
+static bool send_on(struct ping_lane *lane, struct ping *ping, const struct sockaddr_storage *to)
 {
     do
-        ping->sequence = ++lane->sequence;
+        ping->sequence = ++lane->socket.sequence;
     while (lane->pings[ping->sequence % LANE_WIDTH] != NULL);
     lane->pings[ping->sequence % LANE_WIDTH] = ping;
     lane->count++;
     ping->lane = lane;
-    int err = ping_socket_send(&lane->socket, ping->sequence, &ping->to);
+    int err = ping_socket_send(&lane->socket, ping->sequence, to);
     if (err != ERR_OK)
         leave_lane(ping, err);
     lane_review(lane);
@@ -174,14 +161,13 @@ int ping_start(struct ping **out, struct loop *loop, const char *address, int64_
     struct ping *ping = malloc(sizeof(*ping));
     if (ping == NULL)
         return ERR_NOMEM;
-    *ping =
-        (struct ping){.to = to, .timer = timer_new(loop, on_timer, ping), .cb = cb, .data = data};
+    *ping = (struct ping){.timer = timer_new(loop, on_timer, ping), .cb = cb, .data = data};
     bool is_v6 = to.ss_family == AF_INET6;
     struct ping_lane *lane = LIST_FIRST(&loop->ping_lanes.with_room[is_v6]);
     int err = ping->timer == NULL ? ERR_NOMEM : ERR_OK;
-    if (err == ERR_OK && (lane == NULL || !send_on(lane, ping)) &&
+    if (err == ERR_OK && (lane == NULL || !send_on(lane, ping, &to)) &&
         (err = lane_open(&lane, loop, is_v6)) == ERR_OK)
-        send_on(lane, ping);
+        send_on(lane, ping, &to);
     if (err != ERR_OK) {
         ping_drop(ping);
         return err;

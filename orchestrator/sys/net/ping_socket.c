@@ -70,8 +70,11 @@ int ping_socket_open(struct ping_socket *s, bool is_v6)
     s->fd = socket(family, SOCK_RAW | flags, protocol);
     if (s->fd < 0)
         return ERR_DENIED;
-    if (getrandom(&s->id, sizeof(s->id), GRND_NONBLOCK) < 0)
-        s->id = (uint16_t)(getpid() + s->fd);
+    uint32_t bits = (uint32_t)(getpid() + s->fd);
+    if (getrandom(&bits, sizeof(bits), GRND_NONBLOCK) < 0)
+        bits *= 2654435761U;
+    s->id = (uint16_t)bits;
+    s->sequence = (uint16_t)(bits >> 16);
     filter_by_id(s); /* Without it, only the work grows. */
     return ERR_OK;
 }
@@ -133,8 +136,6 @@ static bool read_packet(const struct ping_socket *s, const uint8_t *packet, size
                               : echo.type != reply_type(s))
         return false;
     answer->sequence = ntohs(echo.sequence);
-    if (answer->err != ERR_OK || !s->is_raw)
-        answer->from.ss_family = AF_UNSPEC;
     return !s->is_raw || echo.id == s->id;
 }
 
@@ -168,21 +169,18 @@ static bool read_error(const struct ping_socket *s, ping_answer_cb *cb, void *da
 /* Returns the number of packets, or -1 with errno. */
 static int read_batch(const struct ping_socket *s, ping_answer_cb *cb, void *data)
 {
-    uint8_t packets[BATCH][PACKET_SIZE];
-    struct ping_answer answers[BATCH];
+    uint8_t packets[BATCH][PACKET_SIZE] = {};
+    struct ping_answer answer = {.err = ERR_OK};
     struct iovec parts[BATCH];
     struct mmsghdr messages[BATCH];
     for (size_t i = 0; i < BATCH; i++) {
         parts[i] = (struct iovec){packets[i], PACKET_SIZE};
-        messages[i] = (struct mmsghdr){.msg_hdr = {.msg_name = &answers[i].from,
-                                                   .msg_namelen = sizeof(answers[i].from),
-                                                   .msg_iov = &parts[i],
-                                                   .msg_iovlen = 1}};
+        messages[i] = (struct mmsghdr){.msg_hdr = {.msg_iov = &parts[i], .msg_iovlen = 1}};
     }
     int count = recvmmsg(s->fd, messages, BATCH, MSG_DONTWAIT, NULL);
     for (int i = 0; i < count; i++)
-        if (read_packet(s, packets[i], messages[i].msg_len, &answers[i]))
-            cb(data, &answers[i]);
+        if (read_packet(s, packets[i], messages[i].msg_len, &answer))
+            cb(data, &answer);
     return count;
 }
 

@@ -10,7 +10,9 @@
 struct ping_socket {
     int fd;
     bool is_v6, is_raw;
-    uint16_t id; /* of the echoes of a raw socket */
+    /* A host may reply from another address, so only these two tell the replies to raw sockets
+     * apart. They begin at random. */
+    uint16_t id, sequence;
 };
 
 int ping_socket_open(struct ping_socket *s, bool is_v6); /* 0 or ERR_DENIED */
@@ -21,8 +23,7 @@ int ping_socket_send(const struct ping_socket *s, uint16_t sequence,
 
 struct ping_answer {
     uint16_t sequence;
-    int err;                      /* 0: a reply; otherwise a filter has rejected the echo */
-    struct sockaddr_storage from; /* of a reply to a raw socket; otherwise AF_UNSPEC */
+    int err; /* 0: a reply; otherwise a filter has rejected the echo */
 };
 
 typedef void ping_answer_cb(void *data, const struct ping_answer *answer);
