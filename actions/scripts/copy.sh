@@ -12,4 +12,4 @@ version=$("$new" --version 2>&1 </dev/null) ||
     fail "it does not run on this node ($(uname -m)): ${version##*"$new: "};" \
         "install the package ephor-node for the node's architecture and release"
 replace $folder/ephor-node
-finish "$version is installed in $folder"
+finish "$version is installed in $folder; controllers that are running use it after their next restart"
