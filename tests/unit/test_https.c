@@ -1,4 +1,5 @@
 /* HTTP checks with TLS: who is trusted, and what the certificate shows. */
+#include "orchestrator/sys/tls/tls_sessions.h"
 #include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 #include "tests/unit/nginx_fixture.h"
@@ -276,19 +277,26 @@ static const struct observation *expect_handshake(Ephor__Check *check, char *wan
     return o;
 }
 
+static void expect_full_handshakes(Ephor__Check *check, char *wanted)
+{
+    for (int i = 0; i < TLS_FULL_HANDSHAKES; i++)
+        expect_handshake(check, wanted);
+}
+
 TEST(a_frequent_check_resumes_for_half_a_minute)
 {
     clock_use_idle();
     Ephor__Check check = check_of("https", tls_port, "/resumed");
     check.interval_ms = 5000;
     check.tls_warning_days = 14;
-    expect_handshake(&check, in_full);
+    expect_full_handshakes(&check, in_full);
     for (int round = 0; round < 2; round++) {
         clock_advance(12000);
         ck_assert_double_gt(perfdata_value(expect_handshake(&check, resumed), "certificate"), 29.9);
     }
     clock_advance(6000);
-    expect_handshake(&check, in_full);
+    expect_full_handshakes(&check, in_full);
+    expect_handshake(&check, resumed);
     check.interval_ms = 30000;
     expect_handshake(&check, in_full);
 }
@@ -298,29 +306,26 @@ TEST(a_resumed_handshake_offers_only_the_group_that_the_server_chose)
     char list[] = ":";
     Ephor__Check check = check_of("https", tls_port, "/groups");
     check.interval_ms = 5000;
-    expect_handshake(&check, list);
+    expect_full_handshakes(&check, list);
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "body", "HTTP 200");
 }
 
 TEST(a_session_is_not_for_other_demands)
 {
-    Ephor__Check check = check_of("https", strange_tls_port, "/");
+    Ephor__Check check = check_of("https", tls_port, "/resumed");
     check.interval_ms = 5000;
-    check.tls_verify = false;
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    check.tls_verify = true;
     snprintf(ca, sizeof(ca), "%s/replaced.pem", dir);
-    in_dir("cp b.pem replaced.pem");
-    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
-    in_dir("cp a.pem replaced.pem && touch -d yesterday replaced.pem");
+    in_dir("cp a.pem replaced.pem");
+    expect_full_handshakes(&check, in_full);
+    expect_handshake(&check, resumed);
+    in_dir("cp b.pem replaced.pem && touch -d yesterday replaced.pem");
     ASSERT_OBSERVED(observe(&t, &check), CRITICAL, "certificate", "");
 }
 
-static void relay(int client)
+static void relay(int client, uint16_t to)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(tls_port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(to), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct pollfd fds[] = {{client, POLLIN, 0}, {socket(AF_INET, SOCK_STREAM, 0), POLLIN, 0}};
     char bytes[4096];
     bool is_open = connect(fds[1].fd, (struct sockaddr *)&address, sizeof(address)) == 0;
@@ -333,7 +338,7 @@ static void relay(int client)
     close(fds[1].fd);
 }
 
-/* The second connection is the first one that offers a session. */
+/* The connection that is closed is the first one that offers a session. */
 TEST(a_server_that_fails_to_resume_is_no_failure)
 {
     uint16_t between;
@@ -341,16 +346,39 @@ TEST(a_server_that_fails_to_resume_is_no_failure)
     pid_t pid = fork();
     if (pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        relay(accept(listener, NULL, NULL));
-        close(accept(listener, NULL, NULL));
-        for (int i = 0; i < 3; i++)
-            relay(accept(listener, NULL, NULL));
+        for (int i = 0; i < 3 * TLS_FULL_HANDSHAKES; i++) {
+            if (i == TLS_FULL_HANDSHAKES)
+                close(accept(listener, NULL, NULL));
+            relay(accept(listener, NULL, NULL), tls_port);
+        }
         _exit(0);
     }
     close(listener);
     Ephor__Check check = check_of("https", between, "/resumed");
     check.interval_ms = 5000;
-    for (int round = 0; round < 4; round++)
-        expect_handshake(&check, in_full);
+    for (int round = 0; round < 3; round++)
+        expect_full_handshakes(&check, in_full);
+    ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+}
+
+/* A balancer has once led to a server with another certificate. */
+TEST(servers_with_different_certificates_are_not_resumed)
+{
+    uint16_t between;
+    int listener = listen_anywhere(&between);
+    pid_t pid = fork();
+    if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        for (int i = 0; i <= 2 * TLS_FULL_HANDSHAKES; i++)
+            relay(accept(listener, NULL, NULL), i == 0 ? strange_tls_port : tls_port);
+        _exit(0);
+    }
+    close(listener);
+    Ephor__Check check = check_of("https", between, "/resumed");
+    check.interval_ms = 5000;
+    check.tls_verify = false;
+    ASSERT_OBSERVED(observe(&t, &check), OK, "", "HTTP 200");
+    for (int round = 0; round < 2; round++)
+        expect_full_handshakes(&check, in_full);
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
 }

@@ -63,6 +63,7 @@ static void offer_session(struct http_phases *phases, SSL *ssl)
     if (host == NULL)
         return;
     host += 2;
+    phases->has_ticket = false;
     phases->session_key = XXH3_64bits_withSeed(host, strcspn(host, "/?"), phases->demands) | 1;
     phases->offers_session = tls_sessions_offer(phases->sessions, phases->session_key, ssl,
                                                 &phases->session_certificate);
@@ -70,9 +71,11 @@ static void offer_session(struct http_phases *phases, SSL *ssl)
 
 static int on_session(SSL *ssl, SSL_SESSION *session)
 {
-    const struct http_phases *phases = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
-    return phases != NULL && phases->session_key != 0 &&
-           tls_sessions_keep(phases->sessions, phases->session_key, ssl, session);
+    struct http_phases *phases = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    if (phases == NULL || phases->session_key == 0 || phases->has_ticket)
+        return 0;
+    phases->has_ticket = true;
+    return tls_sessions_keep(phases->sessions, phases->session_key, ssl, session);
 }
 
 bool http_phases_end_resumption(struct http_phases *phases)

@@ -27,7 +27,7 @@ struct http_phases {
     struct tls_sessions *sessions; /* NULL: Each handshake is a full one. */
     uint64_t demands;              /* a hash of what the request demands of any server */
     uint64_t session_key;          /* of the newest connection; 0: none has begun TLS */
-    bool offers_session;
+    bool offers_session, has_ticket;
     struct server_certificate session_certificate;
 };
 

@@ -7,11 +7,14 @@
 
 /* A server that finds no place among its neighbours gets full handshakes. */
 enum { PLACES = 4096, NEIGHBOURS = 8 };
+enum { SUSPENDED_MS = 600000 };
 
 struct place {
     uint64_t key;
     int64_t end_ms;       /* The place is free from then on. */
+    int64_t verified_ms;  /* of the last full handshake */
     SSL_SESSION *session; /* NULL: resumption is suspended */
+    uint32_t full_count;  /* of handshakes in a row, since the last session ended */
     int group;            /* of its key exchange, with TLS 1.3; otherwise 0 */
     struct server_certificate certificate;
 };
@@ -51,14 +54,27 @@ static struct place *find_place(struct tls_sessions *sessions, uint64_t key, int
     return vacant;
 }
 
+/* A person who renews such a certificate wants to see the new one at once. */
+static bool needs_attention(const struct server_certificate *certificate)
+{
+    return certificate->end_ms - now_wall_ms() <=
+           server_certificate_limits(certificate, CERTIFICATE_WARNING_DAYS,
+                                     CERTIFICATE_CRITICAL_DAYS)
+               .warning_ms;
+}
+
 bool tls_sessions_offer(struct tls_sessions *sessions, uint64_t key, SSL *ssl,
                         struct server_certificate *certificate)
 {
     int64_t now_ms = now_mono_ms();
-    const struct place *place = find_place(sessions, key, now_ms);
+    struct place *place = find_place(sessions, key, now_ms);
     if (place == NULL || place->end_ms <= now_ms || place->session == NULL ||
-        place->certificate.end_ms <= now_wall_ms())
+        place->full_count < TLS_FULL_HANDSHAKES)
         return false;
+    if (now_ms - place->verified_ms >= TLS_SESSION_MS || needs_attention(&place->certificate)) {
+        place->full_count = 0;
+        return false;
+    }
     *certificate = place->certificate;
     SSL_SESSION *copy = SSL_SESSION_dup(place->session); /* OpenSSL uses one only once. */
     bool is_offered = copy != NULL && SSL_set_session(ssl, copy) == 1;
@@ -73,19 +89,27 @@ bool tls_sessions_offer(struct tls_sessions *sessions, uint64_t key, SSL *ssl,
 }
 
 /* The ticket of a resumed handshake proves nothing new. */
-bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, const SSL *ssl,
-                       SSL_SESSION *session)
+bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, SSL *ssl, SSL_SESSION *session)
 {
     int64_t now_ms = now_mono_ms();
     struct place *place = SSL_session_reused(ssl) == 1 ? NULL : find_place(sessions, key, now_ms);
-    if (place == NULL || (place->end_ms > now_ms && place->session == NULL))
+    bool is_known = place != NULL && place->end_ms > now_ms;
+    if (place == NULL || (is_known && place->session == NULL))
         return false;
+    const struct server_certificate certificate = server_certificate_read(ssl);
+    if (is_known && certificate.end_ms != place->certificate.end_ms) {
+        tls_sessions_suspend(sessions, key);
+        return false;
+    }
     SSL_SESSION_free(place->session);
-    int group = SSL_version(ssl) == TLS1_3_VERSION
-                    ? (int)SSL_get_negotiated_group((SSL *)(uintptr_t)ssl)
-                    : 0;
-    *place =
-        (struct place){key, now_ms + TLS_SESSION_MS, session, group, server_certificate_read(ssl)};
+    *place = (struct place){
+        .key = key,
+        .end_ms = now_ms + 2 * (int64_t)TLS_SESSION_MS,
+        .verified_ms = now_ms,
+        .session = session,
+        .full_count = is_known ? place->full_count + 1 : 1,
+        .group = SSL_version(ssl) == TLS1_3_VERSION ? (int)SSL_get_negotiated_group(ssl) : 0,
+        .certificate = certificate};
     return true;
 }
 
@@ -96,5 +120,5 @@ void tls_sessions_suspend(struct tls_sessions *sessions, uint64_t key)
     if (place == NULL)
         return;
     SSL_SESSION_free(place->session);
-    *place = (struct place){.key = key, .end_ms = now_ms + TLS_SESSION_MS};
+    *place = (struct place){.key = key, .end_ms = now_ms + SUSPENDED_MS};
 }

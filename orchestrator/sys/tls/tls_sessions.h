@@ -9,6 +9,10 @@
 /* A client that connects at shorter intervals than this sees a new certificate within a minute. */
 enum { TLS_SESSION_MS = 30000 };
 
+/* Servers behind one address may share their tickets, but not their certificates. So many full
+ * handshakes in a row have to show the same one before each session. */
+enum { TLS_FULL_HANDSHAKES = 4 };
+
 struct ssl_session_st; /* OpenSSL's */
 struct tls_sessions;
 
@@ -19,8 +23,8 @@ void tls_sessions_free(struct tls_sessions *sessions); /* NULL is fine */
 bool tls_sessions_offer(struct tls_sessions *sessions, uint64_t key, struct ssl_st *ssl,
                         struct server_certificate *certificate);
 
-/* Returns true if it has taken the caller's reference to the session. */
-bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, const struct ssl_st *ssl,
+/* Once for each connection. Returns true if it has taken the caller's reference to the session. */
+bool tls_sessions_keep(struct tls_sessions *sessions, uint64_t key, struct ssl_st *ssl,
                        struct ssl_session_st *session);
 
 /* After a failure, the handshakes with this server are full ones for a while. */
