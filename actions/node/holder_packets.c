@@ -37,7 +37,7 @@ static void take_turn(const struct holder *holder, struct lease *lease)
  * packets that no acquisition waits for share a pace, after a burst of one for each address. */
 static int64_t pace_step_us(const struct holder *holder)
 {
-    return 1000000 / MAX(PACE_MIN, holder->count - PACE_MIN);
+    return 1000000 / MAX(PACE_MIN, holder->count / 4);
 }
 
 static int64_t pace_free_ms(const struct holder *holder)
