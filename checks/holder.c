@@ -160,8 +160,13 @@ static void say_one(struct holder_run *holder, const char *macs)
 /* Rule 42 blames the holder only for the first of these. */
 static void say_nobody(struct holder_run *holder)
 {
-    if (bystanders_were_heard(holder->run->context->bystanders, &holder->segment,
-                              holder->question.address.is_v6))
+    enum link_hearing hearing = bystanders_judge(holder->run->context->bystanders, &holder->segment,
+                                                 &holder->question.address);
+    if (hearing == LINK_IS_FILTERED)
+        check_set_result(holder->run, EPHOR__STATE__STATE_UNKNOWN, "local",
+                         "cannot ask on %s: the firewall of this machine drops ICMPv6",
+                         holder->segment.interface);
+    else if (hearing == LINK_IS_HEARD)
         check_set_result(holder->run, EPHOR__STATE__STATE_CRITICAL, "nobody",
                          "no machine answers for %s", holder->check->host);
     else
@@ -308,9 +313,9 @@ static void on_timer(void *data)
     if (holder->count == 0 && !is_over) { /* lost, or whoever has it ignores questions of nobody */
         holder->question.names_us = waits = true;
         check_trace(holder->run, "no answer yet; asking again");
-        neighbours_ask(holder->run->context->neighbours, &holder->question, &holder->segment);
         bystanders_ask(holder->run->context->bystanders, &holder->segment,
                        &holder->question.address);
+        neighbours_ask(holder->run->context->neighbours, &holder->question, &holder->segment);
         if (!holder->has_met) /* who answers late is known at once */
             meet_nodes(holder);
     } else if (!recognise(holder) && !holder->has_met) {

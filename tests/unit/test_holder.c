@@ -124,6 +124,17 @@ TEST(the_holder_is_blamed_only_while_another_machine_is_heard, .rows = COUNT_OF(
     ASSERT_ANSWER("10.9.0.100", CRITICAL, bystanders[_i].reason, "no machine answers");
 }
 
+TEST(a_controller_whose_firewall_drops_the_answers_blames_no_holder)
+{
+    if (!segment_init())
+        return;
+    run_in(machine_new(11), "ip addr add fd09::100/128 dev eth0 nodad");
+    ASSERT_ANSWER("fd09::100", OK, "", "answers");
+    run_in(0, "nft 'table inet f { chain in { type filter hook input priority 0; "
+              "meta l4proto icmpv6 drop; }; }'");
+    ASSERT_ANSWER("fd09::100", UNKNOWN, "local", "the firewall of this machine drops ICMPv6");
+}
+
 /* Its firewall drops the unicasts, so it looks like a switch that answers from its cache. */
 TEST(a_holder_that_has_answered_unicasts_has_to_go_on_with_that, .rows = 2)
 {

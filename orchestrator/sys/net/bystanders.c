@@ -7,6 +7,7 @@
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <linux/rtnetlink.h>
+#include <netinet/icmp6.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -22,13 +23,14 @@ enum {
     DUMP_PARTS_MAX = 64,
     ARP_SENDER_AT = 14,
     IPV6_SOURCE_AT = 8,
+    ANSWER_SIZE = 64, /* of an IPv6 neighbour advertisement, up to its target */
 };
 
 /* Its socket is not watched, so that the traffic of the link wakes nobody. */
 struct listener {
     int fd, segment;
     struct ip_address silent; /* the last such address */
-    int64_t asked_ms, heard_ms;
+    int64_t asked_ms, heard_ms, dropped_ms;
     struct listener *next;
     struct known {
         struct neighbour neighbour;
@@ -137,7 +139,8 @@ static struct listener *add_listener(struct bystanders *b, int segment, bool is_
         close(fd);
         return NULL;
     }
-    *l = (struct listener){.fd = fd, .segment = segment, .next = b->listeners};
+    *l = (struct listener){
+        .fd = fd, .segment = segment, .silent.is_v6 = is_v6, .next = b->listeners};
     b->listeners = l;
     return l;
 }
@@ -156,6 +159,49 @@ static void close_idle(struct bystanders *b, int64_t idle_ms)
     }
 }
 
+/* Another VLAN has machines, too, but with other addresses. */
+static bool is_bystander(const struct listener *l, const uint8_t *mac, const uint8_t *sender)
+{
+    struct ip_address address = {.is_v6 = l->silent.is_v6};
+    struct segment segment;
+    for (size_t i = 0; i < l->count; i++)
+        if (memcmp(l->known[i].neighbour.mac, mac, MAC_SIZE) == 0)
+            return true;
+    memcpy(address.bytes, sender, size_of(&address));
+    return segment_find(&address, &segment) == ERR_OK && segment.index == l->segment &&
+           !segment.has_address;
+}
+
+static bool is_answer_for(const uint8_t *packet, size_t size, const struct ip_address *address)
+{
+    enum { NEXT_AT = 6, ICMP_AT = 40, FLAGS_AT = 44, TARGET_AT = 48, SOLICITED = 0x40 };
+    return address != NULL && address->is_v6 && size == ANSWER_SIZE &&
+           packet[NEXT_AT] == IPPROTO_ICMPV6 && packet[ICMP_AT] == ND_NEIGHBOR_ADVERT &&
+           (packet[FLAGS_AT] & SOLICITED) != 0 &&
+           memcmp(packet + TARGET_AT, address->bytes, size_of(address)) == 0;
+}
+
+/* This socket receives packets before the firewall, unlike the one that asks by NDP. */
+static void read_packets(struct listener *l, const struct ip_address *silent)
+{
+    int64_t now_ms = now_mono_ms();
+    uint8_t packet[ANSWER_SIZE];
+    for (int i = 0; i < PACKETS_MAX; i++) {
+        struct sockaddr_ll from = {.sll_ifindex = 0};
+        socklen_t from_size = sizeof(from);
+        ssize_t size =
+            recvfrom(l->fd, packet, sizeof(packet), 0, (struct sockaddr *)&from, &from_size);
+        if (size < 0)
+            break;
+        if (from.sll_pkttype == PACKET_HOST && is_answer_for(packet, (size_t)size, silent))
+            l->dropped_ms = now_ms;
+        if (l->heard_ms != now_ms && size >= ARP_SIZE && from.sll_pkttype != PACKET_OTHERHOST &&
+            is_bystander(l, from.sll_addr,
+                         packet + (l->silent.is_v6 ? IPV6_SOURCE_AT : ARP_SENDER_AT)))
+            l->heard_ms = now_ms;
+    }
+}
+
 void bystanders_ask(struct bystanders *b, const struct segment *segment,
                     const struct ip_address *silent)
 {
@@ -163,6 +209,8 @@ void bystanders_ask(struct bystanders *b, const struct segment *segment,
     struct listener *l = find_listener(b, segment->index, silent->is_v6);
     if (l == NULL)
         l = add_listener(b, segment->index, silent->is_v6);
+    if (l != NULL) /* Earlier answers must not pass for ones to the present question. */
+        read_packets(l, NULL);
     if (l == NULL || (l->asked_ms != 0 && now_mono_ms() - l->asked_ms < ASK_AGAIN_MS))
         return;
     timer_start(b->end, LISTEN_MS, 0);
@@ -177,37 +225,17 @@ void bystanders_ask(struct bystanders *b, const struct segment *segment,
     }
 }
 
-/* Another VLAN has machines, too, but with other addresses. */
-static bool is_bystander(const struct listener *l, const uint8_t *mac, const uint8_t *sender)
+enum link_hearing bystanders_judge(struct bystanders *b, const struct segment *segment,
+                                   const struct ip_address *silent)
 {
-    struct ip_address address = {.is_v6 = l->silent.is_v6};
-    struct segment segment;
-    for (size_t i = 0; i < l->count; i++)
-        if (memcmp(l->known[i].neighbour.mac, mac, MAC_SIZE) == 0)
-            return true;
-    memcpy(address.bytes, sender, size_of(&address));
-    return segment_find(&address, &segment) == ERR_OK && segment.index == l->segment &&
-           !segment.has_address;
-}
-
-bool bystanders_were_heard(struct bystanders *b, const struct segment *segment, bool is_v6)
-{
-    struct listener *l = find_listener(b, segment->index, is_v6);
-    int64_t now_ms = now_mono_ms();
-    uint8_t packet[ARP_SIZE];
-    for (int i = 0; i < PACKETS_MAX && l != NULL; i++) {
-        struct sockaddr_ll from = {.sll_ifindex = 0};
-        socklen_t from_size = sizeof(from);
-        ssize_t size =
-            recvfrom(l->fd, packet, sizeof(packet), 0, (struct sockaddr *)&from, &from_size);
-        if (size < 0)
-            break;
-        if (l->heard_ms != now_ms && size == sizeof(packet) &&
-            from.sll_pkttype != PACKET_OTHERHOST &&
-            is_bystander(l, from.sll_addr, packet + (is_v6 ? IPV6_SOURCE_AT : ARP_SENDER_AT)))
-            l->heard_ms = now_ms;
-    }
-    return l != NULL && l->heard_ms != 0 && now_ms - l->heard_ms < HEARD_MS;
+    struct listener *l = find_listener(b, segment->index, silent->is_v6);
+    if (l == NULL)
+        return LINK_IS_SILENT;
+    read_packets(l, silent);
+    if (l->dropped_ms != 0 && now_mono_ms() - l->dropped_ms < HEARD_MS)
+        return LINK_IS_FILTERED;
+    return l->heard_ms != 0 && now_mono_ms() - l->heard_ms < HEARD_MS ? LINK_IS_HEARD
+                                                                      : LINK_IS_SILENT;
 }
 
 static void on_end(void *data)

@@ -16,8 +16,14 @@ void bystanders_free(struct bystanders *bystanders); /* NULL is fine */
 void bystanders_ask(struct bystanders *bystanders, const struct segment *segment,
                     const struct ip_address *silent);
 
-/* Has a known machine, or one with an address of this link, sent a packet in the last seconds? */
-bool bystanders_were_heard(struct bystanders *bystanders, const struct segment *segment,
-                           bool is_v6);
+enum link_hearing { /* in the last seconds */
+                    LINK_IS_SILENT,
+                    LINK_IS_HEARD, /* A known machine, or one with an address of this link, has sent
+                                      a packet. */
+                    LINK_IS_FILTERED, /* An answer has arrived, and this machine's firewall has
+                                         dropped it. */
+};
+enum link_hearing bystanders_judge(struct bystanders *bystanders, const struct segment *segment,
+                                   const struct ip_address *silent);
 
 #endif
