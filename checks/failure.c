@@ -26,7 +26,7 @@ static const char *explain(const char *text)
     return text;
 }
 
-static const char *hung(char *text, size_t size, enum client_phase phase, int64_t timeout_ms)
+static const char *hung(char *text, size_t size, enum request_phase phase, int64_t timeout_ms)
 {
     static const char *const what[CLIENT_PHASES] = {
         [CLIENT_RESOLVING] = "the name does not resolve",
@@ -42,7 +42,7 @@ static const char *hung(char *text, size_t size, enum client_phase phase, int64_
     return text;
 }
 
-void failure_describe(struct check_run *run, int err, const char *text, enum client_phase phase,
+void failure_describe(struct check_run *run, int err, const char *text, enum request_phase phase,
                       int64_t timeout_ms)
 {
     static const struct {

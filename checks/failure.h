@@ -8,7 +8,7 @@
 /* There is no answer: err as of sys/net/stream.h and sys/http/http_client.h, text for people.
  * phase: the last one. A target that does not answer is CRITICAL; what says nothing about the
  * target is UNKNOWN. */
-void failure_describe(struct check_run *run, int err, const char *text, enum client_phase phase,
+void failure_describe(struct check_run *run, int err, const char *text, enum request_phase phase,
                       int64_t timeout_ms);
 
 /* What people are told where HTTP has no answer. Returns text. */

@@ -19,7 +19,7 @@ void remote_checks_free(
  * remote checks wait for a while. */
 void remote_checks_set_link(struct remote_checks *remote_checks, struct link *link);
 
-/* The same for the monitor (actor/monitor.h). A new one repeats what was under way. */
+/* The same for the monitor (actor/monitored_hosts.h). A new one repeats what was under way. */
 void remote_checks_set_monitor(struct remote_checks *remote_checks, struct link *link);
 
 /* Checks that are under way are repeated if the other process has their node now. */

@@ -72,7 +72,7 @@ static void on_reconnect(struct ephor_talk *talk)
     t->wants_another = true;
 }
 
-static enum client_phase phase_of(const struct talk_run *t)
+static enum request_phase phase_of(const struct talk_run *t)
 {
     if (t->socket == NULL)
         return t->stream == NULL ? CLIENT_WAITING : stream_phase(t->stream);
@@ -86,7 +86,7 @@ static void on_deadline(void *data)
     struct talk_run *t = data;
     char text[STREAM_HOST_SIZE + 40];
     text_format(text, sizeof(text), "name '%s' does not resolve in time", t->host);
-    enum client_phase phase = phase_of(t);
+    enum request_phase phase = phase_of(t);
     if (t->has_begun && t->kind->api >= 3 && t->kind->timed_out != NULL)
         t->kind->timed_out(&t->talk);
     talk_fail(t, phase == CLIENT_RESOLVING ? ERR_NOT_FOUND : ERR_TIMEOUT, text, phase);

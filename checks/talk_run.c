@@ -152,7 +152,7 @@ static void excuse(struct talk_run *t)
                      "%s at %s cannot be checked: %s", t->kind->name, t->host, said);
 }
 
-void talk_fail(struct talk_run *t, int err, const char *text, enum client_phase phase)
+void talk_fail(struct talk_run *t, int err, const char *text, enum request_phase phase)
 {
     char with_port[ERR_TEXT_SIZE];
     size_t size = 0;

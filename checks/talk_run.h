@@ -6,7 +6,7 @@
 #include "checks/ephor_check.h"
 
 #include "orchestrator/base/dns_name.h"
-#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/net/request_phase.h"
 #include "orchestrator/sys/net/stream.h"
 
 enum { IN_MAX = 1 << 20, PORT_SIZE = 8, PERFDATA_ITEM_SIZE = 160 };
@@ -71,7 +71,7 @@ void talk_end(struct ephor_talk *talk, enum ephor_state state, const char *reaso
               const char *text);
 
 /* Both free the run: not inside of the kind, nor of start. */
-void talk_fail(struct talk_run *t, int err, const char *text, enum client_phase phase);
+void talk_fail(struct talk_run *t, int err, const char *text, enum request_phase phase);
 void talk_finish(struct talk_run *t);
 void talk_free(struct talk_run *t); /* There is no observation. */
 

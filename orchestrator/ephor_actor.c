@@ -1,6 +1,6 @@
 /* ephor-actor: carries out orders on nodes. */
 #include "orchestrator/actor/actor.h"
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 #include "orchestrator/build_id.h"
 #include "orchestrator/sys/process/program.h"
 

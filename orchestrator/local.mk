@@ -12,7 +12,7 @@ libsupervisor_a_SOURCES = \
 	orchestrator/supervisor/token_watch.c \
 	orchestrator/supervisor/file_stamp.h orchestrator/supervisor/key_watch.c \
 	orchestrator/supervisor/address_wait.c orchestrator/supervisor/listeners.c \
-	orchestrator/supervisor/logins.c \
+	orchestrator/supervisor/credential_tests.c \
 	orchestrator/supervisor/names.c \
 	orchestrator/supervisor/offer.c \
 	orchestrator/supervisor/programs.c \

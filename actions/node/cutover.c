@@ -1,7 +1,7 @@
 /* What a cut-over has to know about the machine. */
 #include "actions/node/system.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 #include <dirent.h>
 #include <fcntl.h>

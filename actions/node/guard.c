@@ -4,7 +4,7 @@
  * shared guards is the address of all zeros in the set "alive". */
 #include "actions/node/guard.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/base/contract.h"
 
 enum {

@@ -2,7 +2,7 @@
  * reasons. The session keeps a copy of the sets "known", from which it restores them. */
 #include "actions/node/guard.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 #include <fcntl.h>
 

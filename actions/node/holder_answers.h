@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_ANSWERS_H
 #define NODE_HOLDER_ANSWERS_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 void holder_say(struct holder *holder, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void holder_say_about(struct holder *holder, const char *verb, const struct lease *lease,

@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_CUTOVER_H
 #define NODE_HOLDER_CUTOVER_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Reads NAME/TASK. Returns false if the table is full. */
 bool holder_read_cutover(struct holder *holder, char *word);

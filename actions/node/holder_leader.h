@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_LEADER_H
 #define NODE_HOLDER_LEADER_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Reports a changed freeze or owner, and sets holder.epoch. */
 void holder_read_memory(struct holder *holder);

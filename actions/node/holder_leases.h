@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_LEASES_H
 #define NODE_HOLDER_LEASES_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 bool holder_parse_address(const char *word, struct node_address *address);
 struct lease *holder_find(struct holder *holder, const struct node_address *address);

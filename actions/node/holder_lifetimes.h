@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_LIFETIMES_H
 #define NODE_HOLDER_LIFETIMES_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Sets life_s and owned_ms of a guarded lease. */
 void holder_choose_lifetimes(const struct holder *holder, struct lease *lease, int64_t extra_ms);

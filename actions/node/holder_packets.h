@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_PACKETS_H
 #define NODE_HOLDER_PACKETS_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Sets lease.packet to those of these kinds that may be sent at once. The others follow. */
 void holder_announce_acquired(struct holder *holder, struct lease *lease, enum packet kinds);

@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_PEERS_H
 #define NODE_HOLDER_PEERS_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 void holder_forget_peers(struct holder *holder); /* before the words of a line */
 bool holder_read_peer(struct holder *holder, char *word);

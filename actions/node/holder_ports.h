@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_PORTS_H
 #define NODE_HOLDER_PORTS_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/base/ip_network.h"
 #include "orchestrator/core/addresses/port_limits.h"
 

@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_REPAIR_H
 #define NODE_HOLDER_REPAIR_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Does a lease that this session has set still last, as the newest line wants it? */
 bool holder_lease_lasts(const struct holder *holder, const struct lease *lease);

@@ -2,7 +2,7 @@
 #ifndef NODE_HOLDER_SHARE_H
 #define NODE_HOLDER_SHARE_H
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 /* Turns the planned extensions into a change of the token. Returns whether there is one. */
 bool holder_plan_share(struct holder *holder);

@@ -14,7 +14,7 @@ libholder_a_SOURCES = \
 	actions/node/holder_promises.c actions/node/holder_promises.h \
 	actions/node/holder_repair.c actions/node/holder_repair.h \
 	actions/node/holder_share.c actions/node/holder_share.h \
-	actions/node/holder_stage.h
+	actions/node/holder_await.h
 libholder_a_CFLAGS = $(AM_CFLAGS) $(NETTLE_CFLAGS)
 
 pkglibexec_PROGRAMS += ephor-node

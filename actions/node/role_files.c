@@ -1,7 +1,7 @@
 /* The files of role leases, which roles.h describes, and the warden's log. */
 #include "actions/node/roles.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

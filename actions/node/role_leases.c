@@ -1,7 +1,7 @@
 /* The lease session tells the warden when the lease of each role's marker ends. */
 #include "actions/node/roles.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/sys/now.h"
 
 #include <sys/param.h>

@@ -34,7 +34,7 @@ struct actor {
     struct loop *loop;
     struct link *quorum, *status; /* In the monitor, both are the link to the actor. */
     struct link *monitor;
-    bool is_monitor;       /* See monitor.h. */
+    bool is_monitor;       /* See monitored_hosts.h. */
     bool keeps_all_nodes;  /* No supervisor would start a monitor, as in the simulator. */
     struct node_use *uses; /* by node of the policy */
     uint8_t *delegated;    /* likewise: Does the monitor have its session? */

@@ -1,7 +1,7 @@
 #include "orchestrator/actor/delegation.h"
 
 #include "orchestrator/actor/login_test.h"
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/remote_check.h"
 #include "orchestrator/base/contract.h"

@@ -1,6 +1,6 @@
-/* The actor's side of the monitor (monitor.h). The actor alone decides which of the two has the
- * session of a node. It passes on the monitor's reports only for the nodes that the monitor has at
- * that moment, so that a late report cannot overwrite one of its own.
+/* The actor's side of the monitor (monitored_hosts.h). The actor alone decides which of the two has
+ * the session of a node. It passes on the monitor's reports only for the nodes that the monitor has
+ * at that moment, so that a late report cannot overwrite one of its own.
  *
  * The actor borrows a monitored host while an order or a roll names it, and when a lease loop may
  * have left something there. */

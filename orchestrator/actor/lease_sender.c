@@ -12,7 +12,7 @@
 #include "orchestrator/actor/lease_ports.h"
 #include "orchestrator/actor/lease_promises.h"
 #include "orchestrator/actor/lease_short.h"
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/node_links.h"
 #include "orchestrator/actor/pending_order.h"

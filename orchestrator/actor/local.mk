@@ -35,7 +35,7 @@ libactor_a_SOURCES = \
 	orchestrator/actor/lease_promises.h \
 	orchestrator/actor/lease_short.c \
 	orchestrator/actor/lease_short.h \
-	orchestrator/actor/monitor.c orchestrator/actor/monitor.h \
+	orchestrator/actor/monitored_hosts.c orchestrator/actor/monitored_hosts.h \
 	orchestrator/actor/node.c \
 	orchestrator/actor/node.h \
 	orchestrator/actor/node_clocks.c \

@@ -4,7 +4,7 @@
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/agent_scores.h"
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/readiness.h"
 #include "orchestrator/base/contract.h"

@@ -167,7 +167,7 @@ struct core {
     uint64_t index, term; /* They identify the last fact. */
     int64_t at_ms, wall_ms;
     int64_t adopted_ms; /* The policy was adopted at this time. */
-    /* The rest is not part of snapshots; see stale.h, and common_cause.h for "many". */
+    /* The rest is not part of snapshots; see stale.h, and mass_failure.h for "many". */
     bool is_stale, is_many_stale;
     bool is_fence_stale;
     bool is_muted;             /* This copy for a simulation writes no journal and no diagnoses. */

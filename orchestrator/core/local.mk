@@ -110,7 +110,7 @@ CORE_SOURCES = \
 	orchestrator/core/rules/budget.c orchestrator/core/rules/budget.h \
 	orchestrator/core/rules/budget_state.h \
 	orchestrator/core/rules/command_limit.c orchestrator/core/rules/command_limit.h \
-	orchestrator/core/rules/common_cause.c orchestrator/core/rules/common_cause.h \
+	orchestrator/core/rules/mass_failure.c orchestrator/core/rules/mass_failure.h \
 	orchestrator/core/rules/data_hold.c orchestrator/core/rules/data_hold.h \
 	orchestrator/core/rules/decide.h \
 	orchestrator/core/rules/decide_allowed.c \
@@ -165,7 +165,7 @@ CORE_SOURCES = \
 	orchestrator/core/verdicts/distribution.c orchestrator/core/verdicts/distribution.h \
 	orchestrator/core/verdicts/election.c orchestrator/core/verdicts/election.h \
 	orchestrator/core/verdicts/health.c orchestrator/core/verdicts/health.h \
-	orchestrator/core/verdicts/isolation.c orchestrator/core/verdicts/isolation.h \
+	orchestrator/core/verdicts/self_doubt.c orchestrator/core/verdicts/self_doubt.h \
 	orchestrator/core/verdicts/item_set.h \
 	orchestrator/core/verdicts/observer_census.c orchestrator/core/verdicts/observer_census.h \
 	orchestrator/core/verdicts/onset.c orchestrator/core/verdicts/onset.h \

@@ -258,7 +258,7 @@ struct node {
         struct node_listing listing;
         /* The rest is scratch. It is carried over, too, because outages span policies. */
         int64_t fallen_ms; /* when something that should run on it failed last; 0: never */
-        int64_t failed_ms; /* the same of everything that it is to blame for (common_cause.h) */
+        int64_t failed_ms; /* the same of everything that it is to blame for (mass_failure.h) */
         uint32_t commands; /* that run there now */
         bool may_fail;     /* It is among the nodes whose failures are counted. */
         bool is_fallen_stale;

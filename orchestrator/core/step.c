@@ -13,10 +13,10 @@
 #include "orchestrator/core/recovery/outcomes.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/data_hold.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/profile.h"
 #include "orchestrator/core/rules/requests.h"
@@ -347,7 +347,7 @@ static int64_t sooner(int64_t a, int64_t b)
 /* Of all but services and their members. */
 static int64_t next_other_ms(const struct core *core)
 {
-    int64_t next_ms = sooner(pause_next_ms(core), common_cause_next_ms(core));
+    int64_t next_ms = sooner(pause_next_ms(core), mass_failure_next_ms(core));
     next_ms = sooner(next_ms, journal_next_diagnosis_ms(core));
     next_ms = sooner(next_ms, profile_next_ms(core));
     return sooner(next_ms, fence_next_ms(core));

@@ -9,7 +9,7 @@
 #include "orchestrator/machine/discovery/discovered_services.h"
 #include "orchestrator/machine/discovery/discovery.h"
 #include "orchestrator/machine/discovery/graft.h"
-#include "orchestrator/machine/discovery/parking.h"
+#include "orchestrator/machine/discovery/saved_downtimes.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/label_downtimes.h"
 #include "orchestrator/machine/policy/changed_checks.h"
@@ -468,7 +468,7 @@ static void activate(struct machine *machine, struct successor *s, const Ephor__
         renumbering_make(&machine->previous_checks, s->core, machine->core, NOUN_CHECK);
     }
     if (!is_same) {
-        parking_store(machine, s->core);
+        saved_downtimes_store(machine, s->core);
         machine->has_renamed = renames_follow(machine, s->core, effects);
         renames_follow_receivers(machine, s->packed.few);
     }

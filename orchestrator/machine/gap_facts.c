@@ -1,6 +1,6 @@
 #include "orchestrator/machine/gap_facts.h"
 
-#include "orchestrator/machine/discovery/parking.h"
+#include "orchestrator/machine/discovery/saved_downtimes.h"
 
 static bool is_time(int64_t ms)
 {
@@ -39,7 +39,7 @@ uint32_t gap_facts_begin_entry(struct machine *machine, uint64_t term, const Eph
     if (term != core->gaps.term) {
         const Ephor__Gap *gap = gap_of(fact);
         int64_t skipped_ms = real_time_note_gap(core, (struct age){gap->length_ms, gap->is_bound});
-        parking_skip(machine, skipped_ms);
+        saved_downtimes_skip(machine, skipped_ms);
         begin_term(&core->gaps, term, gap);
     }
     return core->rules;

@@ -30,8 +30,8 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/same_numbers.c orchestrator/machine/machine.h \
 	orchestrator/machine/machine_snapshot.c \
 	orchestrator/machine/gap_facts.c orchestrator/machine/gap_facts.h \
-	orchestrator/machine/histories.c orchestrator/machine/histories.h \
-	orchestrator/machine/moves.c orchestrator/machine/moves.h \
+	orchestrator/machine/log_forks.c orchestrator/machine/log_forks.h \
+	orchestrator/machine/recent_moves.c orchestrator/machine/recent_moves.h \
 	orchestrator/machine/policy/policy_diff.c orchestrator/machine/policy/policy_diff.h \
 	orchestrator/machine/policy/changed_checks.c orchestrator/machine/policy/changed_checks.h \
 	orchestrator/machine/policy/policy_digest.c \
@@ -61,7 +61,7 @@ libmachine_a_SOURCES = \
 	orchestrator/machine/discovery/quoting.c orchestrator/machine/discovery/quoting.h \
 	orchestrator/machine/discovery/source_facts.c orchestrator/machine/discovery/source_facts.h \
 	orchestrator/machine/discovery/departures.c orchestrator/machine/discovery/departures.h \
-	orchestrator/machine/discovery/parking.c orchestrator/machine/discovery/parking.h \
+	orchestrator/machine/discovery/saved_downtimes.c orchestrator/machine/discovery/saved_downtimes.h \
 	orchestrator/machine/discovery/source_states.c orchestrator/machine/discovery/source_states.h \
 	orchestrator/machine/retired_nodes.c orchestrator/machine/retired_nodes.h \
 	orchestrator/machine/registry.c orchestrator/machine/registry.h \

@@ -8,8 +8,8 @@
 #include "orchestrator/machine/discovery/source_facts.h"
 #include "orchestrator/machine/fact_message.h"
 #include "orchestrator/machine/gap_facts.h"
-#include "orchestrator/machine/histories.h"
 #include "orchestrator/machine/label_downtimes.h"
+#include "orchestrator/machine/log_forks.h"
 #include "orchestrator/machine/policy/definition.h"
 #include "orchestrator/machine/policy/policy_fields.h"
 #include "orchestrator/machine/repair_facts.h"
@@ -340,7 +340,7 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
             *adopted = is_new;
     } else if (message->body_case == EPHOR__FACT__BODY_HISTORY_CHANGE &&
                machine->core->rules >= RULES_ALONE && fact_has_times(message)) {
-        histories_apply(machine, message, effects);
+        log_forks_apply(machine, message, effects);
     } else if (message->body_case == EPHOR__FACT__BODY_FRESH_LOGIN &&
                machine->core->rules >= RULES_ALONE) {
         login_results_store(&machine->logins, machine->core, message->fresh_login);
@@ -360,7 +360,7 @@ static void take_fact(struct machine *machine, uint64_t index, uint64_t term,
         notifications_settle(&machine->notifications, machine->core,
                              fact_has_times(message) ? message->at_ms : machine->core->at_ms,
                              machine->wall_ms, effects);
-    histories_note_entry(machine, message, effects);
+    log_forks_note_entry(machine, message, effects);
     timeline_end_entry(machine, message, effects);
     moves_note(&machine->moves, machine->core, effects, index, machine->timeline.wall_ms);
 }

@@ -13,11 +13,11 @@
 #include "orchestrator/machine/former_definitions.h"
 #include "orchestrator/machine/history.h"
 #include "orchestrator/machine/login_results.h"
-#include "orchestrator/machine/moves.h"
 #include "orchestrator/machine/notifications.h"
 #include "orchestrator/machine/passive_waits.h"
 #include "orchestrator/machine/policy/renumbering.h"
 #include "orchestrator/machine/problem_records.h"
+#include "orchestrator/machine/recent_moves.h"
 #include "orchestrator/machine/recheck.h"
 #include "orchestrator/machine/registry.h"
 #include "orchestrator/machine/roll.h"
@@ -77,7 +77,7 @@ struct machine {
     struct stored_files files;
     struct timeline timeline;
     struct moves moves;
-    Ephor__DroppedHistories *dropped; /* NULL: There are none. See histories.h for these two. */
+    Ephor__DroppedHistories *dropped; /* NULL: There are none. See log_forks.h for these two. */
     uint64_t changed_index;
     struct recheck recheck;
     struct login_results logins;

@@ -212,13 +212,13 @@ bool connectivity_judge(struct connectivity *connectivity, const struct connecti
         return false;
     }
     struct outward outward = look_outward(connectivity, around);
-    bool can_see = isolation_can_see(&outward, reason);
+    bool can_see = self_doubt_can_see(&outward, reason);
     if (is_witnessed(connectivity, around, &outward, !can_see)) {
         can_see = true;
         reason[0] = '\0';
     }
     return can_see && (around->lone_leader == NULL ||
-                       isolation_can_lead(&outward, around->lone_leader, reason));
+                       self_doubt_can_lead(&outward, around->lone_leader, reason));
 }
 
 void connectivity_close(struct connectivity *connectivity)

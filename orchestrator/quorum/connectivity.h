@@ -3,7 +3,7 @@
 #ifndef QUORUM_CONNECTIVITY_H
 #define QUORUM_CONNECTIVITY_H
 
-#include "orchestrator/core/verdicts/isolation.h"
+#include "orchestrator/core/verdicts/self_doubt.h"
 #include "orchestrator/proto/ephor.pb-c.h"
 
 #include <stdbool.h>

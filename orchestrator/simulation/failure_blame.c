@@ -8,8 +8,8 @@
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -268,7 +268,7 @@ static void blame_mode(const struct failure_world *w, const struct service *s,
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
         const struct node *node = core_node(core, m->node);
-        if (failure_world_is_hit(w, i) || common_cause_is_down(core, m->node))
+        if (failure_world_is_hit(w, i) || mass_failure_is_down(core, m->node))
             continue;
         bool could_take_over = !s->is_spread && m->verdict != STATE_CRITICAL;
         has_node = true;

@@ -8,8 +8,8 @@
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/recovery/role_lease.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/verdicts/controllers.h"
 #include "orchestrator/core/verdicts/distribution.h"
@@ -40,7 +40,7 @@ static bool is_cut_off(const struct failure_world *w, int32_t i, int depth)
     for (int p = 0; p < PARENTS_MAX && node->parents[p] != NONE && depth < PARENT_DEPTH_MAX; p++) {
         if (is_cut_off(w, node->parents[p], depth + 1))
             is_behind = true;
-        else if (!common_cause_is_down(core, node->parents[p]))
+        else if (!mass_failure_is_down(core, node->parents[p]))
             return false;
     }
     return is_behind;

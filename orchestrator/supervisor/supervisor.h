@@ -169,7 +169,8 @@ void key_watch_compare(struct supervisor *supervisor);
 void token_watch_reset(struct supervisor *s); /* The children are about to get the tokens. */
 void token_watch_compare(struct supervisor *s);
 
-/* logins.c; `fresh` NULL: only the SSH files have changed. `then` may be called at once. */
+/* credential_tests.c; `fresh` NULL: only the SSH files have changed. `then` may be called at once.
+ */
 void logins_test(struct supervisor *supervisor, struct conf *fresh, const Ephor__PolicyApply *apply,
                  logins_then *then);
 void logins_on_result(struct supervisor *supervisor, const Ephor__LoginResult *result);

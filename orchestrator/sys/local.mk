@@ -31,7 +31,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/loop/watch.c \
 	orchestrator/sys/loop/worker.c orchestrator/sys/loop/worker.h \
 	orchestrator/sys/net/address_search.c orchestrator/sys/net/address_search.h \
-	orchestrator/sys/net/client_phase.h \
+	orchestrator/sys/net/request_phase.h \
 	orchestrator/sys/net/known_names.c orchestrator/sys/net/known_names.h \
 	orchestrator/sys/net/line_server.c orchestrator/sys/net/line_server.h \
 	orchestrator/sys/net/bystanders.c orchestrator/sys/net/bystanders.h \

@@ -1,7 +1,7 @@
 /* Any bytes as the file "dropped" of a controller: it reports each history to the state machine,
  * whose snapshot stays readable. For libFuzzer. */
 #include "orchestrator/base/contract.h"
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 #include "tests/unit/roll_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         change.dropped = all->list[i];
         APPLY(HISTORY_CHANGE, history_change, &change);
         /* Otherwise the controller would report it for ever. */
-        POST(histories_contain(w.machine.dropped, all->list[i]->id));
+        POST(log_forks_contain(w.machine.dropped, all->list[i]->id));
     }
     compare_and_restore_twin();
     world_close();

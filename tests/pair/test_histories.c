@@ -1,5 +1,5 @@
 /* What a history weighs, and which dropped ones the state machine reports. */
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 #include "orchestrator/proto/envelope.h"
 #include "tests/harness/harness.h"
 #include "tests/harness/wrapped.h"
@@ -91,10 +91,10 @@ TEST(a_dropped_history_of_value_is_listed_once_until_it_is_cleared, .rows = COUN
     machine->core->parting.stake = (uint8_t)reports[_i].own;
     dropped.stake = reports[_i].dropped;
     dropped.has_changes = reports[_i].has_changes;
-    histories_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &report), &effects);
+    log_forks_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &report), &effects);
     ck_assert_int_eq(!machine->dropped->list[0]->is_cleared, reports[_i].is_problem);
-    histories_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &clear), &effects);
-    histories_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &report), &effects);
+    log_forks_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &clear), &effects);
+    log_forks_apply(machine, FACT_OF(HISTORY_CHANGE, history_change, &report), &effects);
     ck_assert(machine->dropped->n_list == 1 && machine->dropped->list[0]->is_cleared);
     ephor__dropped_histories__free_unpacked(machine->dropped, NULL);
 }

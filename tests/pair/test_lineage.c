@@ -1,7 +1,7 @@
 /* Whether two logs have forked, which of them wins, and what the loser keeps. */
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/pair/dropped_file.h"
 #include "tests/harness/harness.h"
@@ -140,7 +140,7 @@ static bool has_report(const char *dir, bool is_log_empty)
     Ephor__DroppedHistories *list;
     struct errbuf e = {""};
     ck_assert_msg(dropped_file_load(dir, is_log_empty, &list, &e) == ERR_OK, "%s", e.text);
-    bool is_found = histories_contain(list, 0);
+    bool is_found = log_forks_contain(list, 0);
     ephor__dropped_histories__free_unpacked(list, NULL);
     return is_found;
 }
@@ -152,7 +152,7 @@ TEST(a_report_counts_only_if_the_log_was_dropped, .rows = 2)
     Ephor__DroppedHistory dropped = EPHOR__DROPPED_HISTORY__INIT;
     struct errbuf e;
     dropped.stake = STAKE_SERVED;
-    histories_add(&list, &dropped);
+    log_forks_add(&list, &dropped);
     ck_assert(mkdtemp(dir) != NULL && dropped_file_prepare(dir, list, &e) == ERR_OK);
     ephor__dropped_histories__free_unpacked(list, NULL);
     ck_assert_int_eq(has_report(dir, _i == 1), _i);

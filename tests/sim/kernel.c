@@ -1,7 +1,7 @@
 /* Each function does what its counterpart in actions/node/ has Linux do. */
 #include "tests/sim/kernel.h"
 
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 

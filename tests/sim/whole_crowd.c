@@ -7,7 +7,7 @@
  * The tables of whole_check.c and whole_node.c have room for a few objects only. Here ONE-HOLDER,
  * GRANT-FIRST, WAIT-OUT, LEADER-FRESH and LIVENESS are checked. All nodes run the logic of
  * ephor-node; some answer late and without that name, so that leaders treat them like the shell. */
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/machine/policy/policy_pack.h"

@@ -2,7 +2,7 @@
  * actions/node/main.c. It may stall or be killed between any two needs, but only once for a line: a
  * timeout that reaches the kernel late is only safe because the holder corrects it at once. It
  * outlives its channel for as long as it has something to do. */
-#include "actions/node/holder_stage.h"
+#include "actions/node/holder_await.h"
 #include "orchestrator/base/text.h"
 #include "tests/sim/whole_check.h"
 #include "tests/sim/whole_model.h"

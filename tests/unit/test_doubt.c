@@ -1,5 +1,5 @@
 /* Self-doubt: when a controller does not believe its own eyes. */
-#include "orchestrator/core/verdicts/isolation.h"
+#include "orchestrator/core/verdicts/self_doubt.h"
 #include "tests/harness/harness.h"
 
 #include <string.h>
@@ -28,7 +28,7 @@ TEST(test_doubt)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         char reason[TEXT_SIZE];
-        ck_assert_msg(isolation_can_see(&rows[i].outward, reason) == rows[i].sees, "%s: %s",
+        ck_assert_msg(self_doubt_can_see(&rows[i].outward, reason) == rows[i].sees, "%s: %s",
                       rows[i].what, reason);
         ck_assert_msg((reason[0] == '\0') == rows[i].sees, "%s: %s", rows[i].what, reason);
     }
@@ -52,7 +52,8 @@ TEST(test_a_lone_leader)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         char reason[TEXT_SIZE];
-        ck_assert_msg(isolation_can_lead(&rows[i].outward, &rows[i].leader, reason) == rows[i].sees,
+        ck_assert_msg(self_doubt_can_lead(&rows[i].outward, &rows[i].leader, reason) ==
+                          rows[i].sees,
                       "%s: %s", rows[i].what, reason);
     }
 }

@@ -1,7 +1,7 @@
 /* The order of logins, and what follows when a node refuses one. SSH is played here. */
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/delegation.h"
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 #include "orchestrator/actor/node.h"
 #include "orchestrator/actor/outbox.h"
 

@@ -7,10 +7,10 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/rules/shares.h"
 
@@ -83,7 +83,7 @@ void address_leave_holder(struct core *core, struct vip *vip, const struct decis
     if (is_failure && !is_gone && !shares_is_one_incident(core, s))
         budget_spend(&core_change_service(core, s)->moves, core->at_ms);
     if (is_failure)
-        common_cause_note_left(core, vip->holder);
+        mass_failure_note_left(core, vip->holder);
     if (is_failure && !is_gone)
         vip->moved_ms = core->at_ms;
     if (cause_has(d->rule, MOVE_IS_TRIAL))

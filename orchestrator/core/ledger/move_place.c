@@ -11,9 +11,9 @@
 #include "orchestrator/core/rules/address_check.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/lapses.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/planned_move.h"
 #include "orchestrator/core/state/stale.h"
 
@@ -29,12 +29,12 @@ void move_set_active(struct core *core, struct service *s, int32_t member)
     int64_t falls_ms[2] = {0};
     for (int i = 0; i < 2; i++) {
         move_look_around(core, members[i]);
-        falls_ms[i] = members[i] == NONE ? 0 : common_cause_fall_ms(core, members[i]);
+        falls_ms[i] = members[i] == NONE ? 0 : mass_failure_fall_ms(core, members[i]);
     }
     s->active = member;
     for (int i = 0; i < 2; i++)
         if (members[i] != NONE) /* what is not active does not count as failed */
-            common_cause_changed(core, members[i], falls_ms[i]);
+            mass_failure_changed(core, members[i], falls_ms[i]);
 }
 
 void move_set_phase(struct core *core, struct service *s, enum phase phase, int64_t limit_ms)
@@ -165,7 +165,7 @@ void move_limits_spend(struct core *core, int32_t service)
     if (cause == RULE_ADDRESS_CHECK)
         address_check_note_move(core, service);
     if (is_failure && s->target != s->from && (!s->is_observed || core->rules < RULES_HEALTH))
-        common_cause_note_left(core, core_member(core, s->from)->node);
+        mass_failure_note_left(core, core_member(core, s->from)->node);
 }
 
 void move_finish(struct core *core, int32_t service, struct effects *effects)

@@ -11,10 +11,10 @@
 #include "orchestrator/core/replication/rejoin.h"
 #include "orchestrator/core/rules/better_member.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/restart_pace.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/tie_walk.h"
@@ -148,14 +148,14 @@ static void end_halt(struct core *core, int32_t member, bool is_done, struct eff
 {
     struct member *m = core_member(core, member);
     struct member_instance *instance = &core_change_member(core, m)->instance;
-    int64_t fall_ms = common_cause_fall_ms(core, member);
+    int64_t fall_ms = mass_failure_fall_ms(core, member);
     restart_set_step(core, m, STEP_IDLE, 0);
     m->rule = RULE_ORDERED;
     if (is_done) {
         *instance = (struct member_instance){.is_halted = true, .halt_again_ms = core->at_ms};
         m->has_worked = false;
         probe_note_halt(core, member);
-        common_cause_changed(core, member, fall_ms);
+        mass_failure_changed(core, member, fall_ms);
         return;
     }
     ledger_doubt_instance(core, member, effects);

@@ -1,8 +1,8 @@
 /* May anything be done at all? */
 #include "orchestrator/core/rules/decide.h"
 
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/data_hold.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/verdicts/election.h"
 
@@ -96,7 +96,7 @@ bool decide_is_automatic(const struct core *core, int32_t service, struct rule_t
     if (!decide_is_allowed(core, service, trace, d))
         return false;
     if (core->many_until_ms > core->at_ms && !is_deposed(core, service) &&
-        !common_cause_is_service(core, service)) {
+        !mass_failure_is_service(core, service)) {
         char wait[32];
         rule_decide(d, trace, RULE_MANY_AT_ONCE,
                     "checks of %u of %u nodes failed at once; Ephor waits for another %s",

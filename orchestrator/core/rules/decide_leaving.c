@@ -9,7 +9,7 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/isolation.h"
 #include "orchestrator/core/recovery/role_lease.h"
-#include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/mass_failure.h"
 
 /* What may go on where it is active, on a node that cannot be asked: "run", "answer"; NULL: nothing
  * does. */
@@ -53,10 +53,10 @@ bool decide_can_leave(const struct core *core, int32_t service, struct rule_trac
                     core_node(core, i)->name, service_name(s));
         return false;
     }
-    if (common_cause_is_hidden(core, i))
+    if (mass_failure_is_hidden(core, i))
         rule_pass(trace, RULE_HIDDEN,
                   "%s may be healthy behind %s, which is down; waiting for that",
-                  core_node(core, i)->name, core_node(core, common_cause_node(core, i))->name);
+                  core_node(core, i)->name, core_node(core, mass_failure_node(core, i))->name);
     return true;
 }
 

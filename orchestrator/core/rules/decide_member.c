@@ -8,10 +8,10 @@
 #include "orchestrator/base/translate.h"
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/rules/better_member.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/held_restarts.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/move_limits.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/restart_pace.h"
@@ -38,7 +38,7 @@ bool decide_may_leave(const struct core *core, int32_t node, struct rule_trace *
     char wait[32];
     if (core->failed_nodes_max == 0)
         return true;
-    node = common_cause_node(core, node);
+    node = mass_failure_node(core, node);
     for (int i = 0; i < BUDGET_MAX && core->left[i].node != NONE; i++) {
         if (core->left[i].at_ms + core->failed_nodes_window_ms <= core->at_ms)
             break;

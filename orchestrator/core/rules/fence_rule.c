@@ -8,10 +8,10 @@
 #include "orchestrator/core/recovery/instances.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/decide.h"
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/pause.h"
 #include "orchestrator/core/rules/sites.h"
 #include "orchestrator/core/rules/tie_walk.h"
@@ -33,7 +33,7 @@ static bool may_be_spared(const struct service *s)
 /* Rule 31: may this service not have a node switched off that is hidden behind its parents? */
 static bool is_spared(const struct core *core, int32_t i, const struct service *s)
 {
-    return may_be_spared(s) && common_cause_is_hidden(core, i) && !node_is_off(core_node(core, i));
+    return may_be_spared(s) && mass_failure_is_hidden(core, i) && !node_is_off(core_node(core, i));
 }
 
 static void settle_hidden(const struct core *core, int32_t i, const char *why,
@@ -43,7 +43,7 @@ static void settle_hidden(const struct core *core, int32_t i, const char *why,
     rule_decide(d, trace, RULE_HIDDEN,
                 "%s, which may be healthy behind %s, which is down: waiting for that; if %s is "
                 "off, run 'ephorctl fence %s --done'",
-                why, core_node(core, common_cause_node(core, i))->name, node->name, node->name);
+                why, core_node(core, mass_failure_node(core, i))->name, node->name, node->name);
 }
 
 bool fence_frees(const struct core *core, int32_t i, const struct service *s, const char *what,
@@ -208,7 +208,7 @@ bool fence_is_wanted(const struct core *core, int32_t i, struct fence_wish *wish
     }
     if (is_wanted || !waits_for_retired(core, i, wish))
         return is_wanted;
-    wish->is_spared = common_cause_is_hidden(core, i);
+    wish->is_spared = mass_failure_is_hidden(core, i);
     return true;
 }
 
@@ -290,7 +290,7 @@ static bool is_to_be_known(const struct core *core, int32_t i, const struct fenc
                            struct rule_trace *trace, struct decision *d)
 {
     const struct node *node = core_node(core, i);
-    int64_t known_ms = node_is_reached(node) ? 0 : common_cause_known_ms(core, i);
+    int64_t known_ms = node_is_reached(node) ? 0 : mass_failure_known_ms(core, i);
     char wait[32];
     if (!wish->may_wait || core->at_ms >= known_ms)
         return false;

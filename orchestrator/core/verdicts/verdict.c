@@ -9,8 +9,8 @@
 #include "orchestrator/core/journal.h"
 #include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/rules/budget.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/shared_cause.h"
 #include "orchestrator/core/rules/shutdown.h"
 #include "orchestrator/core/rules/sites.h"
@@ -176,7 +176,7 @@ void verdict_refresh_silence(struct core *core, int32_t i, struct effects *effec
     node->is_silent = !node->is_silent;
     core->silent_nodes += node->is_silent;
     if (!node->is_silent)
-        common_cause_note_return(core, i);
+        mass_failure_note_return(core, i);
     core_mark_to_diagnose(core, node);
     stale_node(core, i);
     stale_behind(core, i);
@@ -197,7 +197,7 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
             evidence_expire_node(core, i, true);
             if (tally.state != STATE_UNKNOWN)
                 shared_cause_note_recovery(core, node->since_ms);
-            common_cause_note_return(core, i);
+            mass_failure_note_return(core, i);
         }
         core->critical_nodes -= node->verdict == STATE_CRITICAL;
         core->critical_nodes += tally.state == STATE_CRITICAL;
@@ -335,13 +335,13 @@ static void refresh_member(struct core *core, int32_t i, struct effects *effects
         stale_service(core, member->service);
     member->is_known = tally.is_known;
     if (state != member->verdict) {
-        int64_t fall_ms = common_cause_fall_ms(core, i);
+        int64_t fall_ms = mass_failure_fall_ms(core, i);
         enum state before = (enum state)member->verdict;
         onset_note_member(core, member, state);
         member->verdict = (uint8_t)state;
         member->since_ms = core->at_ms;
         core->is_fence_stale |= s->is_tied && core->rules >= RULES_PLANNER;
-        common_cause_changed(core, i, fall_ms);
+        mass_failure_changed(core, i, fall_ms);
         note_fall(core, i, before);
         if (state <= STATE_WARNING ||
             (tally.state == STATE_CRITICAL && s->active == i && !ledger_is_moving(s)))
@@ -448,7 +448,7 @@ void verdict_refresh(struct core *core, struct effects *effects)
         for (int32_t i = 0; i < rounds * core_member_count(core); i++)
             refresh_member(core, i % core_member_count(core), effects);
     }
-    common_cause_refresh(core);
+    mass_failure_refresh(core);
 }
 
 void verdict_forget(struct core *core, uint32_t controller)

@@ -2,9 +2,9 @@
 #include "orchestrator/core/verdicts/verdict.h"
 
 #include "orchestrator/core/ledger/ledger.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/evidence.h"
 #include "orchestrator/core/rules/held_restarts.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/verdicts/partial.h"
 #include "orchestrator/core/verdicts/survey.h"
 

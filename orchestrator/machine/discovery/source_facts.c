@@ -8,7 +8,7 @@
 #include "orchestrator/machine/discovery/departures.h"
 #include "orchestrator/machine/discovery/discovered_services.h"
 #include "orchestrator/machine/discovery/discovery.h"
-#include "orchestrator/machine/discovery/parking.h"
+#include "orchestrator/machine/discovery/saved_downtimes.h"
 #include "orchestrator/machine/fact_message.h"
 
 #include <stdlib.h>
@@ -251,7 +251,7 @@ static void settle_memberships(struct change *c, struct effects *effects)
     bool is_first_list = discovery_state(machine, c->state.name)->answered_wall_ms == 0;
     for (size_t i = 0; i < c->added_count; i++)
         departures_note_arrival(machine->core, c->added[i], is_first_list);
-    parking_restore(machine);
+    saved_downtimes_restore(machine);
     core_settle(machine->core, effects);
 }
 

@@ -8,7 +8,7 @@
 struct source_states {
     Ephor__SourceState *list[SOURCES_MAX];
     size_t count;
-    Ephor__ParkedNodes *parked; /* See parking.h; NULL: There are none. */
+    Ephor__ParkedNodes *parked; /* See saved_downtimes.h; NULL: There are none. */
 };
 
 const Ephor__SourceState *source_states_find(const struct source_states *states, const char *name);

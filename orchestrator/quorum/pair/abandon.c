@@ -6,7 +6,7 @@
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/consensus/store/store.h"
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
 #include "orchestrator/quorum/members/saved_controllers.h"
@@ -167,7 +167,7 @@ static int keep_report(struct quorum *q, char copy[PATH_MAX], struct errbuf *e)
     if (q->pair.alone_index == 0 || (!has_value && report->n_told == 0))
         return ERR_OK;
     message_set_text(&report->file, copy);
-    histories_add(&q->pair.unreported, report);
+    log_forks_add(&q->pair.unreported, report);
     return dropped_file_prepare(q->pair.state_dir, q->pair.unreported, e);
 }
 

@@ -3,7 +3,7 @@
 #include "orchestrator/consensus/lineage.h"
 #include "orchestrator/consensus/roster.h"
 #include "orchestrator/core/replication/replication.h"
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 #include "orchestrator/proto/envelope.h"
 #include "orchestrator/proto/message_copy.h"
 #include "orchestrator/quorum/members/cluster.h"
@@ -28,7 +28,7 @@ static Ephor__DroppedHistory *find_unreported(const struct quorum *q)
 {
     const Ephor__DroppedHistories *all = q->pair.unreported;
     for (size_t i = 0; all != NULL && i < all->n_list; i++)
-        if (!histories_contain(q->machine.dropped, all->list[i]->id))
+        if (!log_forks_contain(q->machine.dropped, all->list[i]->id))
             return all->list[i];
     return NULL;
 }

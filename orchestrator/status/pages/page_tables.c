@@ -1,8 +1,8 @@
 /* The tables of services, nodes and addresses. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
-#include "orchestrator/core/rules/common_cause.h"
 #include "orchestrator/core/rules/fit.h"
+#include "orchestrator/core/rules/mass_failure.h"
 #include "orchestrator/core/rules/membership.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/status/pages/page_graph.h"

@@ -6,7 +6,7 @@
 
 #include "orchestrator/base/err.h"
 #include "orchestrator/sys/loop/loop.h"
-#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/net/request_phase.h"
 #include "orchestrator/sys/tls/server_certificate.h"
 
 #include <stdbool.h>
@@ -73,8 +73,8 @@ struct http_answer {
                          ERR_CLOSED, ERR_NOT_FOUND (name), ERR_DENIED (certificate), ERR_PROTOCOL,
                          ERR_INVALID (URL or CA file), ERR_NOMEM, ERR_IO */
     const char *text; /* for people, if err is not 0 */
-    enum client_phase phase; /* the last one */
-    uint16_t port;           /* It is 0 for the usual one, and after a redirect. */
+    enum request_phase phase; /* the last one */
+    uint16_t port;            /* It is 0 for the usual one, and after a redirect. */
     int status;
     const char *body; /* NUL-terminated; may hold other NULs */
     size_t body_size;

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-void http_phases_enter(struct http_phases *phases, enum client_phase phase)
+void http_phases_enter(struct http_phases *phases, enum request_phase phase)
 {
     int64_t now_us = now_mono_us();
     if (phases->entered_us != 0)

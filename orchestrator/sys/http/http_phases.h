@@ -3,7 +3,7 @@
 #ifndef SYS_HTTP_HTTP_PHASES_H
 #define SYS_HTTP_HTTP_PHASES_H
 
-#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/net/request_phase.h"
 #include "orchestrator/sys/tls/tls_sessions.h"
 
 #include <curl/curl.h>
@@ -13,7 +13,7 @@
 
 struct http_phases {
     CURL *easy;
-    enum client_phase phase;
+    enum request_phase phase;
     bool is_new;        /* a connection was started for this call */
     bool is_resolving;  /* a thread may be looking up a name */
     bool is_abandoned;  /* it must not connect any more */
@@ -34,7 +34,7 @@ struct http_phases {
 /* Sets curl's callbacks. phases is borrowed until http_phases_close. */
 void http_phases_watch(struct http_phases *phases, CURL *easy);
 
-void http_phases_enter(struct http_phases *phases, enum client_phase phase);
+void http_phases_enter(struct http_phases *phases, enum request_phase phase);
 
 /* The connection is ready, and the request follows. Before libcurl 7.80, the caller reports that.
  */

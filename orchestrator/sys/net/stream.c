@@ -578,7 +578,7 @@ bool stream_is_connected(const struct stream *stream)
     return stream->is_connected;
 }
 
-enum client_phase stream_phase(const struct stream *stream)
+enum request_phase stream_phase(const struct stream *stream)
 {
     if (stream->is_datagram && stream->phase >= OPEN)
         return CLIENT_ASKING;

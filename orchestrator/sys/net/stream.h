@@ -5,7 +5,7 @@
 
 #include "orchestrator/base/err.h"
 #include "orchestrator/sys/loop/loop.h"
-#include "orchestrator/sys/net/client_phase.h"
+#include "orchestrator/sys/net/request_phase.h"
 #include "orchestrator/sys/tls/server_certificate.h"
 #include "orchestrator/sys/tls/tls_trust.h"
 
@@ -68,7 +68,7 @@ struct stream_times { /* how long each step took; 0: it did not happen */
 };
 const struct stream_times *stream_times(const struct stream *stream);
 bool stream_is_connected(const struct stream *stream); /* somebody accepted it */
-enum client_phase stream_phase(const struct stream *stream);
+enum request_phase stream_phase(const struct stream *stream);
 const struct server_certificate *stream_certificate(const struct stream *stream);
 
 void stream_free(struct stream *stream); /* NULL is fine */

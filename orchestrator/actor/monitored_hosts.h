@@ -2,8 +2,8 @@
  * that are only monitored, so that their logins and checks cannot delay a lease. It gets no orders,
  * its nodes never pass the phase WARM, and it reaches the quorum and status processes only through
  * the actor (delegation.h). */
-#ifndef ACTOR_MONITOR_H
-#define ACTOR_MONITOR_H
+#ifndef ACTOR_MONITORED_HOSTS_H
+#define ACTOR_MONITORED_HOSTS_H
 
 #include <stdint.h>
 

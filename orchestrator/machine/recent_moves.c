@@ -1,4 +1,4 @@
-#include "orchestrator/machine/moves.h"
+#include "orchestrator/machine/recent_moves.h"
 
 #include "orchestrator/base/text.h"
 

@@ -1,4 +1,4 @@
-#include "orchestrator/core/rules/common_cause.h"
+#include "orchestrator/core/rules/mass_failure.h"
 
 #include "orchestrator/core/rules/dependencies.h"
 #include "orchestrator/core/rules/shutdown.h"
@@ -16,7 +16,7 @@ enum { RECONNECT_MS = 15000 }; /* An actor has tried to log in again by then. */
 
 /* ---------------------------------------------------------------- rule 31 */
 
-bool common_cause_is_down(const struct core *core, int32_t parent)
+bool mass_failure_is_down(const struct core *core, int32_t parent)
 {
     if (core->rules < RULES_HEALTH)
         return core_node(core, parent)->verdict == STATE_CRITICAL;
@@ -24,19 +24,19 @@ bool common_cause_is_down(const struct core *core, int32_t parent)
            health_of_node(core, parent).serving == SERVING_NO;
 }
 
-void common_cause_note_return(struct core *core, int32_t node)
+void mass_failure_note_return(struct core *core, int32_t node)
 {
     if (core->rules >= RULES_HEALTH && core_node(core, node)->is_parent)
         core_node(core, node)->parent_back_ms = core->at_ms;
 }
 
-bool common_cause_is_hidden(const struct core *core, int32_t node)
+bool mass_failure_is_hidden(const struct core *core, int32_t node)
 {
     const struct node *n = core_node(core, node);
     if (n->parents[0] == NONE || node_is_reached(n))
         return false;
     for (int i = 0; i < PARENTS_MAX && n->parents[i] != NONE; i++)
-        if (!common_cause_is_down(core, n->parents[i]))
+        if (!mass_failure_is_down(core, n->parents[i]))
             return false;
     return true;
 }
@@ -75,7 +75,7 @@ static int64_t parents_judged_ms(const struct core *core, const struct node *n)
         uint32_t needs_ms = parent->judged_ms == 0 && core->rules >= RULES_HEALTH
                                 ? parent->silence_judged_ms
                                 : parent->judged_ms;
-        if (common_cause_is_down(core, n->parents[i]))
+        if (mass_failure_is_down(core, n->parents[i]))
             continue;
         if (needs_ms == 0)
             return 0; /* nothing tells that it fails, so nothing is hidden */
@@ -86,7 +86,7 @@ static int64_t parents_judged_ms(const struct core *core, const struct node *n)
 }
 
 /* A parent answers its ping sooner than the logins behind it work again. */
-int64_t common_cause_known_ms(const struct core *core, int32_t node)
+int64_t mass_failure_known_ms(const struct core *core, int32_t node)
 {
     const struct node *n = core_node(core, node);
     int64_t known_ms = parents_judged_ms(core, n);
@@ -98,16 +98,16 @@ int64_t common_cause_known_ms(const struct core *core, int32_t node)
     return known_ms;
 }
 
-int32_t common_cause_node(const struct core *core, int32_t node)
+int32_t mass_failure_node(const struct core *core, int32_t node)
 {
-    for (int depth = 0; depth < DEPTH_MAX && common_cause_is_hidden(core, node); depth++)
+    for (int depth = 0; depth < DEPTH_MAX && mass_failure_is_hidden(core, node); depth++)
         node = core_node(core, node)->parents[0];
     return node;
 }
 
-void common_cause_note_left(struct core *core, int32_t node)
+void mass_failure_note_left(struct core *core, int32_t node)
 {
-    node = common_cause_node(core, node);
+    node = mass_failure_node(core, node);
     for (int i = 0; i < BUDGET_MAX && core->left[i].node != NONE; i++)
         if (core->left[i].node == node &&
             core->left[i].at_ms + core->failed_nodes_window_ms > core->at_ms)
@@ -118,7 +118,7 @@ void common_cause_note_left(struct core *core, int32_t node)
 
 /* ---------------------------------------------------------------- rule 21 */
 
-int64_t common_cause_fall_ms(const struct core *core, int32_t member)
+int64_t mass_failure_fall_ms(const struct core *core, int32_t member)
 {
     const struct member *m = core_member(core, member);
     const struct service *s = core_service(core, m->service);
@@ -133,10 +133,10 @@ int64_t common_cause_fall_ms(const struct core *core, int32_t member)
 
 /* Only what was the newest on its node may have left another one to be that. While many have
  * failed, any member can decide whether one service is to blame. */
-void common_cause_changed(struct core *core, int32_t member, int64_t before_ms)
+void mass_failure_changed(struct core *core, int32_t member, int64_t before_ms)
 {
     struct node *node = core_node(core, core_member(core, member)->node);
-    int64_t fall_ms = common_cause_fall_ms(core, member);
+    int64_t fall_ms = mass_failure_fall_ms(core, member);
     if (fall_ms > node->fallen_ms)
         node->fallen_ms = fall_ms;
     else if (before_ms == node->fallen_ms && fall_ms != before_ms)
@@ -151,8 +151,8 @@ static int64_t newest_fall_ms(const struct core *core, int32_t node)
     int64_t newest_ms = 0;
     for (int32_t i = core_node(core, node)->members; i != NONE;
          i = core_member(core, i)->next_on_node)
-        if (common_cause_fall_ms(core, i) > newest_ms)
-            newest_ms = common_cause_fall_ms(core, i);
+        if (mass_failure_fall_ms(core, i) > newest_ms)
+            newest_ms = mass_failure_fall_ms(core, i);
     return newest_ms;
 }
 
@@ -200,7 +200,7 @@ static void note_failures(struct core *core)
         if (own->is_discovered && own->is_seen_only)
             continue; /* A source must not stop all failovers by listing dead nodes. */
         bool is_lost = lost != NONE && own->site == core_node(core, lost)->site;
-        struct node *node = core_busy_node(core, is_lost ? lost : common_cause_node(core, i));
+        struct node *node = core_busy_node(core, is_lost ? lost : mass_failure_node(core, i));
         node->may_fail = true;
         if (own->fallen_ms > node->failed_ms)
             node->failed_ms = own->fallen_ms;
@@ -254,7 +254,7 @@ static bool has_other_failure(const struct core *core, const struct node *node, 
     int64_t from_ms = core->many_until_ms - MANY_HOLD_MS - MANY_WINDOW_MS;
     for (int32_t i = node->members; i != NONE && node_is_reached(node);
          i = core_member(core, i)->next_on_node) {
-        if (common_cause_fall_ms(core, i) > from_ms &&
+        if (mass_failure_fall_ms(core, i) > from_ms &&
             !requires_group(core, core_member(core, i)->service, head) &&
             !is_inhibited(core, core_member(core, i)->service))
             return true;
@@ -262,7 +262,7 @@ static bool has_other_failure(const struct core *core, const struct node *node, 
     return !node_is_reached(node) && node->failed_ms > from_ms;
 }
 
-bool common_cause_is_service(const struct core *core, int32_t service)
+bool mass_failure_is_service(const struct core *core, int32_t service)
 {
     uint32_t count = 0;
     if (core->rules < RULES_PLANNER || service == NONE ||
@@ -273,7 +273,7 @@ bool common_cause_is_service(const struct core *core, int32_t service)
     return !are_many(core, count);
 }
 
-void common_cause_refresh(struct core *core)
+void mass_failure_refresh(struct core *core)
 {
     if (core->is_many_stale)
         count_failures(core);
@@ -290,7 +290,7 @@ void common_cause_refresh(struct core *core)
     core->is_fence_stale = true;
 }
 
-int64_t common_cause_next_ms(const struct core *core)
+int64_t mass_failure_next_ms(const struct core *core)
 {
     return core->is_many_held ? core->many_until_ms : NEVER_MS;
 }

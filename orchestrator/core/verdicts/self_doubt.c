@@ -1,8 +1,8 @@
-#include "orchestrator/core/verdicts/isolation.h"
+#include "orchestrator/core/verdicts/self_doubt.h"
 
 #include "orchestrator/base/text.h"
 
-bool isolation_can_see(const struct outward *o, char reason[TEXT_SIZE])
+bool self_doubt_can_see(const struct outward *o, char reason[TEXT_SIZE])
 {
     bool is_linked = o->peers > 0 && 2 * o->peers_up >= o->peers;
     reason[0] = '\0';
@@ -21,8 +21,8 @@ bool isolation_can_see(const struct outward *o, char reason[TEXT_SIZE])
     return reason[0] == '\0';
 }
 
-bool isolation_can_lead(const struct outward *o, const struct lone_leader *leader,
-                        char reason[TEXT_SIZE])
+bool self_doubt_can_lead(const struct outward *o, const struct lone_leader *leader,
+                         char reason[TEXT_SIZE])
 {
     reason[0] = '\0';
     if (leader->nodes_lost == 0 || leader->nodes_up > 0 || o->canaries_up > 0)

@@ -1,6 +1,6 @@
 /* A stage is the part of a step between two needs. Stages are written with these helpers. */
-#ifndef NODE_HOLDER_STAGE_H
-#define NODE_HOLDER_STAGE_H
+#ifndef NODE_HOLDER_AWAIT_H
+#define NODE_HOLDER_AWAIT_H
 
 #include "actions/node/holder.h"
 #include "orchestrator/base/text.h"

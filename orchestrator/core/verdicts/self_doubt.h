@@ -1,7 +1,7 @@
 /* Self-doubt: a controller that sees everything fail at once asks first whether it sees at all.
  * Pure: what it goes by is brought in. */
-#ifndef CORE_VERDICTS_ISOLATION_H
-#define CORE_VERDICTS_ISOLATION_H
+#ifndef CORE_VERDICTS_SELF_DOUBT_H
+#define CORE_VERDICTS_SELF_DOUBT_H
 
 #include "orchestrator/core/limits.h"
 
@@ -29,11 +29,11 @@ struct lone_leader {
  * - more than half of them are, and at least two, and nothing vouches for it: there are no
  * canaries, and it is not linked to most of its peers. Canaries that are silent alone prove
  * nothing: a gateway may die while all nodes are in reach. */
-bool isolation_can_see(const struct outward *outward, char reason[TEXT_SIZE]);
+bool self_doubt_can_see(const struct outward *outward, char reason[TEXT_SIZE]);
 
 /* The same for a lone leader. It cannot if it reaches no other node and no canary, unless it never
  * had a canary and the other controllers have left the engine too: then they are dead. */
-bool isolation_can_lead(const struct outward *outward, const struct lone_leader *leader,
-                        char reason[TEXT_SIZE]);
+bool self_doubt_can_lead(const struct outward *outward, const struct lone_leader *leader,
+                         char reason[TEXT_SIZE]);
 
 #endif

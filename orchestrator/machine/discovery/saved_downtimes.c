@@ -1,4 +1,4 @@
-#include "orchestrator/machine/discovery/parking.h"
+#include "orchestrator/machine/discovery/saved_downtimes.h"
 
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
@@ -39,7 +39,7 @@ static Ephor__ParkedNode *park(struct node *node, int64_t at_ms)
     return message_copy(&parked);
 }
 
-void parking_store(struct machine *machine, const struct core *next)
+void saved_downtimes_store(struct machine *machine, const struct core *next)
 {
     static const Ephor__ParkedNodes none = EPHOR__PARKED_NODES__INIT;
     const struct core *core = machine->core;
@@ -71,7 +71,7 @@ static void resume(struct core *core, int32_t i, const Ephor__ParkedNode *parked
     stale_node(core, i);
 }
 
-void parking_restore(struct machine *machine)
+void saved_downtimes_restore(struct machine *machine)
 {
     struct core *core = machine->core;
     Ephor__ParkedNodes *all = machine->sources.parked;
@@ -93,7 +93,7 @@ void parking_restore(struct machine *machine)
     all->n_nodes = kept;
 }
 
-void parking_skip(struct machine *machine, int64_t skipped_ms)
+void saved_downtimes_skip(struct machine *machine, int64_t skipped_ms)
 {
     const Ephor__ParkedNodes *all = machine->sources.parked;
     for (size_t i = 0; all != NULL && i < all->n_nodes; i++)

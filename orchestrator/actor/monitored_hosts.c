@@ -1,4 +1,4 @@
-#include "orchestrator/actor/monitor.h"
+#include "orchestrator/actor/monitored_hosts.h"
 
 #include "orchestrator/actor/actor.h"
 #include "orchestrator/actor/beat.h"

@@ -1,9 +1,9 @@
-#include "orchestrator/machine/histories.h"
+#include "orchestrator/machine/log_forks.h"
 
 #include "orchestrator/core/journal.h"
 #include "orchestrator/proto/message_copy.h"
 
-bool histories_contain(const Ephor__DroppedHistories *list, uint64_t id)
+bool log_forks_contain(const Ephor__DroppedHistories *list, uint64_t id)
 {
     for (size_t i = 0; list != NULL && i < list->n_list; i++)
         if (list->list[i]->id == id)
@@ -19,7 +19,7 @@ static size_t find_dispensable(const Ephor__DroppedHistories *list)
     return 0;
 }
 
-void histories_add(Ephor__DroppedHistories **list, const Ephor__DroppedHistory *dropped)
+void log_forks_add(Ephor__DroppedHistories **list, const Ephor__DroppedHistory *dropped)
 {
     Ephor__DroppedHistories *old = *list, longer = EPHOR__DROPPED_HISTORIES__INIT;
     Ephor__DroppedHistory *pointers[DROPPED_MAX];
@@ -64,7 +64,7 @@ static void record_dropped(struct machine *machine, const Ephor__Fact *fact,
                            struct effects *effects)
 {
     Ephor__DroppedHistory dropped = *fact->history_change->dropped;
-    if (histories_contain(machine->dropped, dropped.id))
+    if (log_forks_contain(machine->dropped, dropped.id))
         return;
     if (dropped.stake > STAKE_PROMOTED)
         dropped.stake = STAKE_PROMOTED;
@@ -76,7 +76,7 @@ static void record_dropped(struct machine *machine, const Ephor__Fact *fact,
         !dropped.has_changes && dropped.stake < (is_replaced ? STAKE_SERVED : STAKE_FENCED);
     adopt_alerts(machine, &dropped);
     dropped.n_told = 0;
-    histories_add(&machine->dropped, &dropped);
+    log_forks_add(&machine->dropped, &dropped);
     step(machine, fact,
          (struct history_change){
              .kind = HISTORY_DROPPED, .stake = dropped.stake, .was_serving = dropped.was_serving},
@@ -120,7 +120,7 @@ static struct history_change read_parting(const Ephor__Parting *m)
                                    .is_proven = m->is_proven};
 }
 
-void histories_apply(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)
+void log_forks_apply(struct machine *machine, const Ephor__Fact *fact, struct effects *effects)
 {
     const Ephor__HistoryChange *m = fact->history_change;
     if (m->body_case == EPHOR__HISTORY_CHANGE__BODY_PARTING)
@@ -149,7 +149,7 @@ static bool is_request(const Ephor__Fact *fact)
            fact->body_case == EPHOR__FACT__BODY_OBSERVER;
 }
 
-void histories_note_entry(struct machine *machine, const Ephor__Fact *fact,
+void log_forks_note_entry(struct machine *machine, const Ephor__Fact *fact,
                           const struct effects *effects)
 {
     if (machine->core == NULL || machine->core->rules < RULES_ALONE)

@@ -1,7 +1,7 @@
 /* The latest moves of services, for receivers that want to be notified of them. They are replicated
  * state, so that a notification survives a change of the leader and a restart of its sender. */
-#ifndef MACHINE_MOVES_H
-#define MACHINE_MOVES_H
+#ifndef MACHINE_RECENT_MOVES_H
+#define MACHINE_RECENT_MOVES_H
 
 #include "orchestrator/core/core.h"
 #include "orchestrator/proto/ephor.pb-c.h"
