@@ -31,4 +31,6 @@
 ./whole --servers 3 --seed 9230000257 || exit 1
 # One entry brings two places back, which condemns a member on a failing node.
 ./whole --servers 3 --seed 1044 || exit 1
+# A check of a member ends the silence of its node, whose own checks have passed for a while.
+./whole --servers 3 --seed 17200576 || exit 1
 exec "$(dirname "$0")/whole.sh" 3 1500 60 120 96 150 16

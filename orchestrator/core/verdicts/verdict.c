@@ -164,6 +164,21 @@ static void report_check(struct core *core, int32_t i, const char *answer, struc
     check->told = (uint8_t)state;
 }
 
+static void report_node(struct core *core, int32_t i, struct effects *effects)
+{
+    struct node *node = core_node(core, i);
+    enum state state = (enum state)node->verdict;
+    char word[NAME_SIZE];
+    /* A restart takes the results of a silent node, which does not make it well. */
+    bool is_masked = core->rules >= RULES_EVIDENCE && node->is_silent && state == STATE_OK;
+    if (state == node->told || is_masked || !tally_checks(core, node->checks).is_known)
+        return;
+    journal_add(effects, severity_of(state), EVENT_NODE, node->name, "is %s (was %s)%s",
+                state_name(state), state_name((enum state)node->told),
+                word_of(core, EVENT_NODE, i, state, effects, word));
+    node->told = (uint8_t)state;
+}
+
 static void refresh_members_of(struct core *core, int32_t node, struct effects *effects);
 
 void verdict_refresh_silence(struct core *core, int32_t i, struct effects *effects)
@@ -181,6 +196,8 @@ void verdict_refresh_silence(struct core *core, int32_t i, struct effects *effec
     stale_node(core, i);
     stale_behind(core, i);
     core->is_fence_stale |= core->rules >= RULES_PLANNER;
+    if (core->rules >= RULES_EVIDENCE && !node->is_silent && node->verdict == STATE_OK)
+        report_node(core, i, effects); /* The silence has held this back. */
     if (core->rules >= RULES_EVIDENCE && core->critical_nodes > 0)
         refresh_members_of(core, i, effects);
 }
@@ -208,15 +225,7 @@ static bool refresh_node(struct core *core, int32_t i, struct effects *effects)
         stale_behind(core, i);
     }
     verdict_refresh_silence(core, i, effects);
-    /* A restart takes the results of a silent node, which does not make it well. */
-    bool is_masked = core->rules >= RULES_EVIDENCE && node->is_silent && tally.state == STATE_OK;
-    if (tally.is_known && tally.state != node->told && !is_masked) {
-        char word[NAME_SIZE];
-        journal_add(effects, severity_of(tally.state), EVENT_NODE, node->name, "is %s (was %s)%s",
-                    state_name(tally.state), state_name((enum state)node->told),
-                    word_of(core, EVENT_NODE, i, tally.state, effects, word));
-        node->told = (uint8_t)tally.state;
-    }
+    report_node(core, i, effects);
     return is_changed;
 }
 
