@@ -2,6 +2,7 @@
  * both kinds of sockets and both versions of IP. */
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/net/ping.h"
+#include "tests/harness/clock.h"
 #include "tests/harness/harness.h"
 #include "tests/harness/wait.h"
 
@@ -122,6 +123,22 @@ TEST(a_host_may_reply_from_another_address, .rows = 4)
     start(hosts->alive);
     await_results(1);
     ck_assert_int_eq(answered, 1);
+}
+
+TEST(earlier_pings_keep_no_firewall_open, .rows = 4)
+{
+    clock_use_idle();
+    const struct hosts *hosts = make_network(_i);
+    run_shell("/usr/sbin/nft 'table inet s { chain c { type filter hook input priority 0;\n"
+              "ct state established,related accept; }; }'");
+    start(hosts->alive);
+    await_results(1);
+    ck_assert_int_eq(last_err, ERR_OK);
+    run_shell("/usr/sbin/nft add rule inet s c reject with icmpx admin-prohibited");
+    clock_advance(1000);
+    start(hosts->alive);
+    await_results(1);
+    ck_assert_int_eq(last_err, ERR_UNREACHABLE);
 }
 
 static void tear_down(void)

@@ -1,10 +1,14 @@
 /* Pings share sockets, called lanes, because opening one costs more than an echo. The buffers of a
  * socket are shared too, and an echo to a dead neighbour stays in them for seconds. So a lane
- * carries few pings at a time, and takes no more after one was lost. */
+ * carries few pings at a time, and takes no more after one was lost.
+ *
+ * To a firewall or NAT, the pings of a lane are one connection, which goes on after new ones are
+ * blocked. So a lane takes pings only for a second. */
 #include "orchestrator/sys/net/ping.h"
 
 #include "orchestrator/sys/loop/loop_state.h"
 #include "orchestrator/sys/net/ping_socket.h"
+#include "orchestrator/sys/now.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -13,7 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { LANE_WIDTH = 32, ROUTE_GATEWAY = 2 /* RTF_GATEWAY */ };
+enum { LANE_WIDTH = 32, LANE_LIFE_MS = 1000, ROUTE_GATEWAY = 2 /* RTF_GATEWAY */ };
 
 struct ping_lane {
     struct ping_lanes *lanes;
@@ -22,6 +26,7 @@ struct ping_lane {
     struct watch *watch;
     struct ping *pings[LANE_WIDTH]; /* by their sequence numbers */
     uint32_t count;
+    int64_t opened_ms;
     bool is_listed, is_spent;
 };
 
@@ -102,11 +107,26 @@ static int lane_open(struct ping_lane **out, struct loop *loop, bool is_v6)
         free(lane);
         return err;
     }
+    lane->opened_ms = now_mono_ms();
     lane->lanes = &loop->ping_lanes;
     lane->lanes->close = close_lanes;
     watch_set(lane->watch, WATCH_READ | WATCH_CHANGES);
     *out = lane;
     return ERR_OK;
+}
+
+static struct ping_lane *find_young_lane(struct ping_lanes *lanes, bool is_v6)
+{
+    int64_t now_ms = now_mono_ms();
+    for (struct ping_lane *lane = LIST_FIRST(&lanes->with_room[is_v6]), *next; lane != NULL;
+         lane = next) {
+        if (now_ms - lane->opened_ms < LANE_LIFE_MS)
+            return lane;
+        next = LIST_NEXT(lane, link);
+        lane->is_spent = true;
+        lane_review(lane);
+    }
+    return NULL;
 }
 
 /* ---------------------------------------------------------------- pings */
@@ -163,7 +183,7 @@ int ping_start(struct ping **out, struct loop *loop, const char *address, int64_
         return ERR_NOMEM;
     *ping = (struct ping){.timer = timer_new(loop, on_timer, ping), .cb = cb, .data = data};
     bool is_v6 = to.ss_family == AF_INET6;
-    struct ping_lane *lane = LIST_FIRST(&loop->ping_lanes.with_room[is_v6]);
+    struct ping_lane *lane = find_young_lane(&loop->ping_lanes, is_v6);
     int err = ping->timer == NULL ? ERR_NOMEM : ERR_OK;
     if (err == ERR_OK && (lane == NULL || !send_on(lane, ping, &to)) &&
         (err = lane_open(&lane, loop, is_v6)) == ERR_OK)
