@@ -90,8 +90,24 @@ static void check_settings(struct conf_issues *issues, const struct conf_doc *do
         conf_macro_check(issues, arg, (Ephor__Scope)conf_setting_choice(&scope, "scope"), NULL);
 }
 
+static bool is_used(const struct label_index *nodes, const struct conf_value *check,
+                    const struct conf_value *override)
+{
+    struct selector selector;
+    CONF_EACH_TEXT(text, conf_value_child(override, "select"))
+    {
+        if (!selector_read(text->text, &selector))
+            continue;
+        struct label_search search = label_search_begin(nodes, &selector);
+        for (const struct conf_value *node; (node = label_search_next(&search)) != NULL;)
+            if (conf_override_find(check, node) == override)
+                return true;
+    }
+    return false;
+}
+
 void conf_rules_overrides(struct conf_issues *issues, const struct conf_doc *doc,
-                          const struct conf_value *check)
+                          struct label_index *nodes, const struct conf_value *check)
 {
     const struct conf_value *list = conf_value_child(check, "overrides");
     if (list == NULL || list->is_bad)
@@ -100,17 +116,12 @@ void conf_rules_overrides(struct conf_issues *issues, const struct conf_doc *doc
     if (conf_setting_is(&scope, "scope", "vip"))
         conf_warn(issues, list,
                   "it has no effect, because a check of a VIP has no node; remove it");
-    bool *is_used = conf_arena_take(issues->arena, list->count + 1);
-    CONF_EACH_GROUP(node, conf_doc_map(doc, "nodes"))
-    {
-        const struct conf_value *override = conf_override_find(check, node);
-        if (override != NULL)
-            is_used[override->order] = true;
-    }
+    if (nodes->entries == NULL)
+        *nodes = label_index_make(issues->arena, conf_doc_map(doc, "nodes"));
     CONF_EACH_GROUP(override, list)
     {
         check_settings(issues, doc, check, override);
-        if (!is_used[override->order] && conf_value_child(override, "select") != NULL)
+        if (!is_used(nodes, check, override) && conf_value_child(override, "select") != NULL)
             conf_warn(issues, conf_value_child(override, "select"),
                       "matches no configured node, or only those of earlier overrides");
     }

@@ -18,6 +18,7 @@ struct check_rules {
     struct conf_issues *issues;
     struct conf_doc *doc;
     unsigned flags;
+    struct label_index nodes;
 };
 
 /* "a|b" as "a" or "b"; the first few do. */
@@ -379,14 +380,14 @@ static void check_check(struct check_rules *rules, struct conf_value *check)
         check_remote_check(rules, check, scope);
     check_agree(rules, check);
     conf_rules_match(rules->issues, &settings);
-    conf_rules_overrides(rules->issues, rules->doc, check);
+    conf_rules_overrides(rules->issues, rules->doc, &rules->nodes, check);
     if (scope >= 0)
         check_macros(rules, check, (Ephor__Scope)scope);
 }
 
 void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigned flags)
 {
-    struct check_rules rules = {issues, doc, flags};
+    struct check_rules rules = {issues, doc, flags, {.entries = NULL}};
     const struct conf_value *checks = conf_doc_map(doc, "checks");
     CONF_EACH_GROUP(check, checks)
     check_check(&rules, check);
