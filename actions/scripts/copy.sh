@@ -6,7 +6,12 @@ for program in /usr/libexec/ephor/ephor-node /usr/libexec/ephor/ephor-node-porta
     ! $program --version >/dev/null 2>&1 || finish "ephor-node is installed from its package; update it there"
 done
 need_root
-if [ -e $folder/ephor-node ]; then receive "$new" again; else receive "$new" first; fi
+parent=$folder
+while [ ! -d "$parent" ]; do parent=$(dirname "$parent"); done
+case ,$(findmnt -n -o OPTIONS -T "$parent" 2>/dev/null | tail -n 1), in
+*,ro,* | *,noexec,*) fail "$folder is mounted read-only or with noexec: install the package ephor-node" ;;
+esac
+if [ -e $folder/ephor-node ]; then receive "$new" again; else receive "$new" "$(uname -m)"; fi
 chmod 755 "$new"
 version=$("$new" --version 2>&1 </dev/null) ||
     fail "it does not run on this node ($(uname -m)): ${version##*"$new: "};" \

@@ -8,6 +8,7 @@
 #include "orchestrator/machine/policy/policy_replication.h"
 
 #include <stdlib.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #define PORTABLE "ephor-node-portable"
@@ -41,7 +42,9 @@ void node_program_suggest(const struct login_session *session)
     struct dialogue dialogue = {.session = session, .hides_notes = true};
     dialogue_begin(&dialogue, channel_copy_program, NULL);
     const char *wanted = dialogue_wanted(&dialogue);
-    if (wanted != NULL && strcmp(wanted, "first") == 0)
+    struct utsname own;
+    /* A node without a copy asks for one with the name of its architecture. */
+    if (wanted != NULL && uname(&own) == 0 && strcmp(wanted, own.machine) == 0)
         printf("%s: addresses need far less processor time with ephor-node; to copy it there: "
                "ephorctl node add %s --copy-ephor-node\n",
                session->node, session->node);
