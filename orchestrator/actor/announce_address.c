@@ -57,11 +57,13 @@ void announce_changed_link(const struct actor_node *node)
             begin_anew(pending);
 }
 
-void announce_returned(const struct actor_node *node)
+/* While a node was away, another controller may have kept any address on it. */
+void announce_returned(const struct actor_node *node, bool was_away)
 {
     for (struct pending_order *pending = node->actor->pending; pending != NULL;
          pending = pending->next) /* The address is on another node by now. */
         if (pending->kind == EPHOR__ORDER_KIND__HOLD &&
-            leases_were_promised(node, pending->address))
+            ((was_away && node->duty == DUTY_ADDRESSES) ||
+             leases_were_promised(node, pending->address)))
             begin_anew(pending);
 }

@@ -69,7 +69,7 @@ void announce_now(struct actor_node *node, struct pending_order *pending);
 void announce_missed(struct pending_order *pending, bool is_missed); /* as the order says now */
 
 /* The node is back. If it stood still, it answered for what it had held when it woke. */
-void announce_returned(const struct actor_node *node);
+void announce_returned(const struct actor_node *node, bool was_away);
 void announce_changed_link(const struct actor_node *node); /* Its carrier or its MAC is new. */
 void announce_again(const struct actor *actor); /* Another history has announced them, too. */
 

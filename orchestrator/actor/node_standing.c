@@ -114,9 +114,10 @@ void node_answers(struct actor_node *node, uint64_t epoch)
         return;
     }
     node->phase = leads ? NODE_OPEN : NODE_WARM;
+    bool was_away = node->told == REACH_TOLD_DOWN;
     node_report_up(node);
     if (leads) {
-        announce_returned(node);
+        announce_returned(node, was_away);
         lease_sender_beat(node);
         commands_run(node->actor);
     } else {

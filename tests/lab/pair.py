@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+from holder import is_quiet
 from lab import VIP, Tool, claim, claim_served, no_lapse, stays, wait_for
 from scenario import scenario
 
@@ -178,6 +179,21 @@ def a_person_lets_the_survivor_take_over(lab: Any) -> None:
         claim(any("c2 has taken over" in line["text"] for line in controller.journal()),
               f"the journal of {controller.name} does not tell the takeover")
     cluster.service_is("n2")
+
+
+@scenario(tier="slow", controllers=2, settle=False, seconds=30)
+def clients_follow_a_takeover_when_the_old_holder_returns(lab: Any) -> None:
+    """The old holder has kept the address without its cable, and misleads clients until it learns of the takeover."""
+    cluster = form(lab)
+    lab.watched()  # The address is going to be on both nodes.
+    lab.lab("cut", 1)
+    take_over(cluster["c2"])
+    lab.client_reaches("n2", 30)
+    new_holder = lab.client_neighbour()
+    wait_for("the announcements have ended", lambda: is_quiet(lab), 60)
+    lab.lab("heal", 1)
+    wait_for("n1 releases the address", lambda: not lab.has_address(1), 30)
+    wait_for("the client is led to n2", lambda: lab.client_neighbour() == new_holder, 30)
 
 
 @scenario(tier="slow", controllers=2, settle=False, patient=False, seconds=30)
