@@ -93,10 +93,11 @@ static bool date_lifetime(const struct holder *holder, struct lease *lease)
 static void report_foreign(struct holder *holder, struct lease *lease)
 {
     /* An earlier lease must not block an address that an operator has added by hand. A late line
-     * opens no guard, though. */
+     * opens no guard, though. Clients may still send to the former holder, which can be dead. */
     bool may_pass = is_wanted(lease) && !lease->is_here && lease->until_ms > holder->now_ms;
-    if (may_pass && holder->can_guard && !lease->is_forgotten) {
-        lease->guard_change = GUARD_FORGET;
+    if (may_pass && !lease->is_forgotten) {
+        lease->guard_change = holder->can_guard ? GUARD_FORGET : GUARD_STAYS;
+        lease->packet = PACKET_ANNOUNCEMENT;
         lease->is_forgotten = true;
     }
     holder_say_about(holder, "foreign", lease, "");
@@ -134,6 +135,14 @@ static enum holder_need say_held(struct holder *holder)
     return holder_renew_lifetimes(holder);
 }
 
+static enum holder_need announce_foreign(struct holder *holder)
+{
+    FOR_EACH_LEASE (holder, lease)
+        if (lease->is_foreign && lease->packet != PACKET_NONE)
+            return holder_await(holder, NEED_PACKETS, say_held);
+    return say_held(holder);
+}
+
 /* Another program may have deleted it, and DNAT works without it for as long as its guard is open.
  */
 static bool has_left_unshut(struct holder *holder, const struct lease *lease)
@@ -168,7 +177,8 @@ static enum holder_need answer(struct holder *holder)
             holder_say(holder, "contested %s %s", lease->word, lease->probe.mac);
         lease->probe = (struct probe){.due_ms = 0};
     }
-    return changes_guard ? holder_await(holder, NEED_GUARD_CHANGES, say_held) : say_held(holder);
+    return changes_guard ? holder_await(holder, NEED_GUARD_CHANGES, announce_foreign)
+                         : announce_foreign(holder);
 }
 
 static enum holder_need adjust_ports(struct holder *holder)

@@ -358,6 +358,7 @@ open_in_advance() { # -> $opened $opened_until
 # ---------------------------------------------------------------- 4: answering
 
 # An earlier lease must not block an address that an operator has added by hand. A late line opens no guard, though.
+# Clients may still send to the former holder, which can be dead.
 report_foreign() {
     now
     blocked='' still_unguarded=' '
@@ -368,6 +369,11 @@ report_foreign() {
         say "foreign $seq ${item%/*}"
     done
     forget_guards "$blocked"
+    if [ -n "$blocked" ]; then
+        find_announcers
+        split_list $announce_max "$blocked"
+        in_background announce "$front"
+    fi
     unguarded=$still_unguarded
     for item in $leaves; do ! is_foreign $item || say "foreign $seq ${item%/*}"; done
 }

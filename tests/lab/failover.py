@@ -288,6 +288,27 @@ def address_that_somebody_put_on_its_old_holder_is_not_free(lab):
     lab.client_reaches("n2")
 
 
+def fail_over_to_a_leftover(lab):
+    lab.client_reaches("n1")
+    old_holder = lab.client_neighbour()
+    lab.watched()  # The address is going to be on both nodes.
+    lab.lab("on", 2, "ip", "addr", "add", "10.77.0.100/24", "dev", "eth0")
+    lab.lab("cut", 1)
+    wait_for("the client is led away from n1", lambda: lab.client_neighbour() not in ("", old_holder))
+    lab.client_reaches("n2")
+
+
+@scenario(tier="slow", seconds=8)
+def address_that_somebody_put_on_the_standby_is_announced(lab):
+    """Ephor does not take it over, but clients must not stay with the dead holder."""
+    fail_over_to_a_leftover(lab)
+
+
+@scenario(tier="slow", shell=(1, 2), seconds=8)
+def address_that_somebody_put_on_the_standby_is_announced_by_the_shell(lab):
+    fail_over_to_a_leftover(lab)
+
+
 @scenario(tier="slow", settle=False, seconds=60, edits=[('interface = "eth0";', 'interface = "front0"; lease = "6s";')])
 def service_leaves_a_node_that_lost_its_interface(lab):
     """It works there, and nobody can reach it."""
