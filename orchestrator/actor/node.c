@@ -91,6 +91,16 @@ static bool knows_key(void *data, const char *key)
            known_index_has_key(identity->index, node->address, node->port, key, &node->key_search);
 }
 
+/* A lease may outlast a brief gap if the login follows at once. Later, the return of a node that
+ * was paused must be noticed before it has used the rest of its lease. */
+static int64_t choose_redial_ms(const struct actor_node *node)
+{
+    enum { FIRST_PACE_MS = 100, LATER_PACE_MS = 1000 };
+    if (node->duty != DUTY_ADDRESSES || node->told != REACH_TOLD_DOWN)
+        return 0;
+    return node->back_off_ms <= 2 * NODE_BACK_OFF_MIN_MS ? FIRST_PACE_MS : LATER_PACE_MS;
+}
+
 static void node_connect(struct actor_node *node)
 {
     static const struct ssh_ops ops = {on_ssh_ready, on_ssh_close};
@@ -106,6 +116,7 @@ static void node_connect(struct actor_node *node)
                                 .knows_key = knows_key,
                                 .login_ms = node->actor->is_monitor ? MONITOR_SILENT_MS : 0,
                                 .timeout_ms = node->connect_timeout_ms,
+                                .redial_ms = choose_redial_ms(node),
                                 .uses_sudo = node->uses_sudo};
     identity_fill(identity, &params, &node->key_search);
     node->phase = NODE_CONNECTING;

@@ -13,10 +13,11 @@
 
 enum {
     BACK_OFF_MAX_MS = 5000,
-    STEADY_MS = 5000,   /* a session that had lasted for so long */
-    REFUSED_MS = 10000, /* after a refused login, see on_ssh_close */
-    DIAL_MS = 20,       /* A younger attempt has begun after the return. */
-    LINEAR_MS = 1300,   /* For so long TCP repeats a line sooner than a login would end. */
+    STEADY_MS = 5000,      /* a session that had lasted for so long */
+    REFUSED_MS = 10000,    /* after a refused login, see on_ssh_close */
+    SILENT_AGAIN_MS = 500, /* Dialing costs a node nothing while it does not answer. */
+    DIAL_MS = 20,          /* A younger attempt has begun after the return. */
+    LINEAR_MS = 1300,      /* For so long TCP repeats a line sooner than a login would end. */
 };
 
 void node_close_session(struct actor_node *node)
@@ -47,6 +48,9 @@ void node_lost(struct actor_node *node, const char *why)
     node_report_reach(node, false, node->problem[0] != '\0' ? node->problem : why);
     node_close_session(node);
     int64_t wait_ms = node->refusal[0] != '\0' ? REFUSED_MS : node->back_off_ms;
+    if (node->duty == DUTY_ADDRESSES && node->silence != EPHOR__CAUSE__CAUSE_NONE &&
+        wait_ms > SILENT_AGAIN_MS)
+        wait_ms = SILENT_AGAIN_MS;
     if (node->short_leases.until_ms > 0 && node->back_off_ms <= NODE_BACK_OFF_MIN_MS &&
         node->refusal[0] == '\0')
         wait_ms = 0; /* a short lease has no time for it */

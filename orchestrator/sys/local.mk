@@ -44,6 +44,7 @@ libsys_a_SOURCES = \
 	orchestrator/sys/net/resolver.c orchestrator/sys/net/resolver.h \
 	orchestrator/sys/net/smtp_client.c orchestrator/sys/net/smtp_client.h \
 	orchestrator/sys/net/stream.c orchestrator/sys/net/stream.h \
+	orchestrator/sys/net/redial.c orchestrator/sys/net/redial.h \
 	orchestrator/sys/net/tcp_prompt.c orchestrator/sys/net/tcp_prompt.h \
 	orchestrator/sys/net/udp_peer.c orchestrator/sys/net/udp_peer.h \
 	orchestrator/sys/net/tcp_probe.c orchestrator/sys/net/tcp_probe.h \

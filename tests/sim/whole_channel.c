@@ -16,6 +16,7 @@
 enum {
     AGAIN_MIN_US = 200000, /* retransmission */
     AGAIN_MAX_US = 3000000,
+    LINEAR_US = 5 * AGAIN_MIN_US,
     PATIENCE_US = 15000000,
     CHANNELS_MAX = 32, /* of one session */
 };
@@ -51,7 +52,7 @@ struct ssh {
     uint32_t node_life;
     const struct ssh_ops *ops;
     void *data;
-    int64_t timeout_ms;
+    int64_t redial_us, give_up_us;
     bool is_open; /* the actor has it */
     bool is_dialing, is_ready, is_broken;
     struct channel *channels[CHANNELS_MAX];
@@ -232,6 +233,10 @@ static bool wait_for_path(struct pipe *pipe)
         return true;
     }
     move_in(pipe, sim_between(&whole->world->random, pipe->again_us / 2, pipe->again_us));
+    /* The controller's socket has linear timeouts (sys/net/tcp_prompt.h), which safety must not
+     * need. */
+    if (whole->is_responsive && pipe->is_up && whole->world->now_us - pipe->blocked_us < LINEAR_US)
+        return false;
     pipe->again_us = pipe->again_us * 2 > AGAIN_MAX_US ? AGAIN_MAX_US : pipe->again_us * 2;
     return false;
 }
@@ -273,13 +278,19 @@ static void on_move(struct whole_call *call)
 
 /* ---- the interface of the actor */
 
+static bool answers(const struct ssh *ssh)
+{
+    return !is_cut(ssh, true) && !is_cut(ssh, false) && !ssh->node->is_down &&
+           !ssh->node->is_paused;
+}
+
 static void on_connect(struct whole_call *call)
 {
     struct ssh *ssh = call->data;
     struct whole_node *node = ssh->node;
     if (!ssh->is_open)
         return;
-    if (is_cut(ssh, true) || is_cut(ssh, false) || node->is_down || node->is_paused) {
+    if (!answers(ssh)) {
         ssh->is_open = false;
         ssh->ops->on_close(ssh->data, ERR_TIMEOUT, "no connection in time");
         return;
@@ -287,6 +298,29 @@ static void on_connect(struct whole_call *call)
     ssh->is_ready = true;
     ssh->node_life = node->life;
     ssh->ops->on_ready(ssh->data);
+}
+
+/* The kernel's own repetitions of a SYN are left out. */
+static void dial(struct ssh *ssh);
+
+static void on_redial(struct whole_call *call)
+{
+    struct ssh *ssh = call->data;
+    if (ssh->is_open)
+        dial(ssh);
+}
+
+static void dial(struct ssh *ssh)
+{
+    struct whole *whole = whole_of(ssh);
+    int64_t left_us = ssh->give_up_us - whole->world->now_us;
+    ssh->is_dialing = !answers(ssh);
+    if (!ssh->is_dialing)
+        whole_call_in(whole, 8 * path_us(ssh), ssh->process, NULL, on_connect, ssh);
+    else if (ssh->redial_us > 0 && ssh->redial_us < left_us)
+        whole_call_in(whole, ssh->redial_us, ssh->process, NULL, on_redial, ssh);
+    else
+        whole_call_in(whole, left_us > 0 ? left_us : 0, ssh->process, NULL, on_connect, ssh);
 }
 
 struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
@@ -299,11 +333,9 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     ssh->ops = ops;
     ssh->data = data;
     ssh->is_open = true;
-    bool answers =
-        !is_cut(ssh, true) && !is_cut(ssh, false) && !ssh->node->is_down && !ssh->node->is_paused;
-    ssh->is_dialing = !answers;
-    int64_t delay_us = answers ? 8 * path_us(ssh) : params->timeout_ms * 1000;
-    whole_call_in(process->whole, delay_us, process, NULL, on_connect, ssh);
+    ssh->redial_us = params->redial_ms * 1000;
+    ssh->give_up_us = process->whole->world->now_us + params->timeout_ms * 1000;
+    dial(ssh);
     return ssh;
 }
 

@@ -2,12 +2,15 @@
  * there. The node is played here, up to where the connection would be encrypted. */
 #include "orchestrator/sys/ssh/ssh.h"
 #include "tests/harness/harness.h"
+#include "tests/harness/wait.h"
 #include "tests/unit/hosts_fixture.h"
 
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <netinet/tcp.h>
 #include <nettle/hmac.h>
 #include <stdio.h>
 #include <string.h>
@@ -135,7 +138,7 @@ static void tear_down(void)
     loop_free(node.loop);
 }
 
-static void connect_to(const char *host, const char *known_hosts)
+static void dial(const char *host, const char *known_hosts, int64_t redial_ms)
 {
     static const struct ssh_ops ops = {on_ready, on_close};
     struct ssh_params params = {.host = host,
@@ -145,9 +148,15 @@ static void connect_to(const char *host, const char *known_hosts)
                                 .key_size = 4,
                                 .known_hosts = known_hosts,
                                 .known_hosts_size = strlen(known_hosts),
-                                .timeout_ms = DEADLINE_MS};
+                                .timeout_ms = DEADLINE_MS,
+                                .redial_ms = redial_ms};
     node.ssh = ssh_connect(node.loop, &params, &ops, NULL);
     ck_assert_ptr_nonnull(node.ssh);
+}
+
+static void connect_to(const char *host, const char *known_hosts)
+{
+    dial(host, known_hosts, 0);
     loop_run(node.loop);
 }
 
@@ -163,6 +172,44 @@ TEST(each_address_of_a_name_is_tried)
     node.flood_size = PACKET_SIZE;
     connect_to("both.test", "");
     ck_assert_uint_eq(node.said, PACKET_SIZE);
+}
+
+/* The listener ignores packets from the ports of this range. */
+static void ignore_ports(uint16_t first, uint16_t last)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 0), BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, first, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, last, 0, 1), BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+        BPF_STMT(BPF_RET | BPF_K, 0)};
+    const struct sock_fprog program = {COUNT_OF(code), code};
+    ck_assert_int_eq(
+        setsockopt(node.listener, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+}
+
+/* Returns the port of the first socket that waits for an answer to its SYN, or 0. */
+static uint16_t find_dialing_port(void)
+{
+    for (int fd = 0; fd < 100; fd++) {
+        struct tcp_info info;
+        struct sockaddr_in own = {.sin_port = 0};
+        if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}) == 0 &&
+            info.tcpi_state == TCP_SYN_SENT &&
+            getsockname(fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}) == 0)
+            return ntohs(own.sin_port);
+    }
+    return 0;
+}
+
+TEST(a_silent_node_is_dialed_with_new_sockets)
+{
+    node.flood_size = PACKET_SIZE;
+    ignore_ports(0, UINT16_MAX);
+    dial("127.0.0.1", "", 10);
+    ASSERT_EVENTUALLY(node.loop, find_dialing_port() != 0);
+    ignore_ports(find_dialing_port(), find_dialing_port());
+    loop_run(node.loop);
+    ck_assert_uint_eq(node.said, PACKET_SIZE);
+    ck_assert_uint_eq(find_dialing_port(), 0);
 }
 
 TEST(who_floods_a_session_loses_it)

@@ -6,6 +6,7 @@
 #include "orchestrator/base/contract.h"
 #include "orchestrator/base/text.h"
 #include "orchestrator/sys/net/address_search.h"
+#include "orchestrator/sys/net/redial.h"
 #include "orchestrator/sys/net/tcp_prompt.h"
 #include "orchestrator/sys/now.h"
 #include "orchestrator/sys/ssh/host_certificate.h"
@@ -46,6 +47,8 @@ static void close_transport(struct ssh *ssh)
 {
     address_search_free(ssh->search);
     ssh->search = NULL;
+    redial_free(ssh->redial);
+    ssh->redial = NULL;
     watch_free(ssh->watch);
     timer_free(ssh->deadline);
     timer_free(ssh->kick);
@@ -314,6 +317,8 @@ static void connected(struct ssh *ssh)
     int problem = 0;
     socklen_t size = sizeof(problem);
     char text[ERR_TEXT_SIZE];
+    redial_free(ssh->redial);
+    ssh->redial = NULL;
     getsockopt(ssh->fd, SOL_SOCKET, SO_ERROR, &problem, &size);
     if (problem != 0) {
         text_format(text, sizeof(text), "cannot connect to %s port %u: %s", ssh->host, ssh->port,
@@ -372,6 +377,19 @@ static void on_deadline(void *data)
     fail(ssh, ERR_TIMEOUT, text);
 }
 
+static void on_redialed(void *data, int fd)
+{
+    struct ssh *ssh = data;
+    watch_free(ssh->watch);
+    close(ssh->fd);
+    ssh->fd = fd;
+    ssh->watch = watch_new(ssh->loop, fd, on_socket, ssh);
+    if (ssh->watch == NULL)
+        fail(ssh, ERR_NOMEM, "out of memory");
+    else
+        connected(ssh);
+}
+
 static void open_socket(struct ssh *ssh)
 {
     const struct sockaddr *address = (const struct sockaddr *)&ssh->address;
@@ -389,6 +407,9 @@ static void open_socket(struct ssh *ssh)
         return;
     }
     ssh->phase = SSH_CONNECTING;
+    if (is_direct && ssh->redial_ms > 0)
+        ssh->redial =
+            redial_start(ssh->loop, address, ssh->address_size, ssh->redial_ms, on_redialed, ssh);
     ssh->watch = watch_new(ssh->loop, ssh->fd, on_socket, ssh);
     if (ssh->watch == NULL)
         fail(ssh, ERR_NOMEM, "out of memory");
@@ -429,6 +450,7 @@ struct ssh *ssh_open(struct loop *loop, const struct ssh_params *params, struct 
     ssh->fd = -1;
     ssh->port = params->port;
     ssh->login_ms = params->login_ms > params->timeout_ms ? params->login_ms : 0;
+    ssh->redial_ms = params->redial_ms;
     ssh->knows_key = params->knows_key;
     ssh->uses_sudo = params->uses_sudo;
     text_copy(ssh->host, sizeof(ssh->host), params->host);

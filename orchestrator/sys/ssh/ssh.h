@@ -37,7 +37,8 @@ struct ssh_params {   /* borrowed during ssh_connect */
     bool (*knows_key)(void *data, const char *key);
     int64_t timeout_ms; /* until on_ready */
     int64_t login_ms; /* If it is longer, this limit begins when the host accepts the connection. */
-    bool uses_sudo;   /* only stored, for the code that composes commands */
+    int64_t redial_ms; /* A host that does not answer is dialed again at this pace; 0: never. */
+    bool uses_sudo;    /* only stored, for the code that composes commands */
 };
 
 struct ssh_ops {

@@ -55,6 +55,8 @@ struct ssh {
     char host[SSH_HOST_SIZE], user[SSH_USER_SIZE];
     uint16_t port;
     int64_t login_ms; /* 0: The first deadline stays. */
+    int64_t redial_ms;
+    struct redial *redial;
     bool was_unanswered;
     int early_acks; /* See acknowledge_early. */
     void *key;
