@@ -124,6 +124,7 @@ static void on_lead(struct actor *actor, const Ephor__Lead *lead)
     actor->short_until_ms = lead->short_until_ms;
     actor->fence_until_ms = lead->fence_until_ms;
     actor->confirmed_ms = lead->confirmed_ms;
+    actor->is_distant = lead->is_distant;
     if (lead->cluster != 0)
         actor->cluster = lead->cluster;
     if (lead->leading)

@@ -101,6 +101,7 @@ struct actor {
     char overload[TEXT_SIZE]; /* what, until the quorum process was told; "": nothing */
     int64_t fresh_ms;         /* this controller may lead for so long unconfirmed ... */
     int64_t longest_fresh_ms; /* ... and so long any other */
+    bool is_distant;          /* as in Lead */
     int64_t confirmed_ms;     /* a quorum was asked then, and has confirmed our leadership */
     int64_t paused_ms; /* when a node's clock has shown that this machine was paused; 0: never */
     int64_t blind_until_ms; /* before it, another one may have extended leases unseen */

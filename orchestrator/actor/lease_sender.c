@@ -85,6 +85,10 @@ static int64_t period_of(const struct actor_node *node)
         return short_ms;
     uint32_t lease_ms = lease_of(node);
     int64_t period_ms = lease_ms == 0 ? PING_MS : lease_period_ms(lease_ms);
+    /* Up to two periods of a lease are spent when its leader dies. The rest has to outlast an
+     * election. */
+    if (lease_ms != 0 && node->actor->is_distant)
+        period_ms /= 2;
     return period_ms > PING_MS && node_takes_address(node) ? PING_MS : period_ms;
 }
 

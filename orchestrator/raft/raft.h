@@ -295,6 +295,10 @@ uint64_t raft_membership_index(const struct raft *raft);
  * answered in this term. The invariant LEADER-FRESH rests on it. */
 int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms);
 
+/* Returns how long a quorum has recently needed at least to answer this server as its leader. It
+ * rises slowly, so that a few late answers do not count. */
+int64_t raft_round_trip_ms(const struct raft *raft);
+
 /* Returns the current term if this server leads, or has durably voted for itself and has its whole
  * log on disk; otherwise 0. With two voters, the other one then cannot lead or commit. */
 uint64_t raft_own_term(const struct raft *raft);

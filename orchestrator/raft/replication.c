@@ -285,11 +285,22 @@ struct progress *replication_answered(struct raft *raft, const struct raft_messa
         return NULL;
     struct progress *p = &raft->progress[i];
     int64_t since_ms = raft_fresh_since(raft, raft->now_ms);
+    /* Unlike a follower's gap, this one includes a round trip, which is no sign of losses. */
     if (since_ms >= raft->elected_ms)
-        election_note_gap(raft, raft->now_ms - since_ms);
+        election_note_gap(raft, raft->now_ms - since_ms - raft->params.election_ms / 4);
     if (m->sent_ms > p->answered_ms && m->sent_ms <= raft->now_ms)
         p->answered_ms = m->sent_ms;
+    int64_t confirmed_ms = raft_fresh_since(raft, raft->now_ms);
+    if (confirmed_ms > since_ms && confirmed_ms >= raft->elected_ms)
+        raft->round_trip_ms = raft->now_ms - confirmed_ms <= raft->round_trip_ms
+                                  ? raft->now_ms - confirmed_ms
+                                  : raft->round_trip_ms + 1;
     return p;
+}
+
+int64_t raft_round_trip_ms(const struct raft *raft)
+{
+    return raft->round_trip_ms;
 }
 
 /* The follower's log ends its part of the story at (index, index_term): go back to the last own

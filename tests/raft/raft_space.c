@@ -89,6 +89,7 @@ void space_timeless(struct raft *raft)
     raft->voted_ms = raft->heard_ms = 0;
     memset(&raft->dating, 0, sizeof(raft->dating));
     raft->late_count = 0;
+    raft->round_trip_ms = 0;
     raft->received_term = 0;
     raft->random = 1;
     raft->deadline_ms = START_MS + 2 * PATIENCE_MS;

@@ -157,6 +157,14 @@ static Ephor__ReplicationDuty **list_replication_duties(const struct quorum *q, 
     return list;
 }
 
+static bool is_distant(const struct quorum *q)
+{
+    enum { DISTANT_MS = 10 };
+    struct engine_status status;
+    engine_status(q->engine, &status);
+    return status.round_trip_ms >= DISTANT_MS;
+}
+
 static void send_lead(struct quorum *q, bool is_forced)
 {
     Ephor__Lead lead = EPHOR__LEAD__INIT;
@@ -169,6 +177,7 @@ static void send_lead(struct quorum *q, bool is_forced)
         fast_timing_fill_lead(q, since_ms, &lead);
     /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
+    lead.is_distant = lead.leading && is_distant(q);
     fill_pair(q, &lead);
     lead.reconnect = q->pair.is_reconnecting;
     pair_beacons_limit_lead(q, &lead);
