@@ -102,7 +102,7 @@ static bool keeps_session(const struct quorum *q, int32_t own)
 {
     const struct core *core = q->machine.core;
     for (int32_t i = 0; i < core_node_count(core); i++)
-        if (i != own && has_booted_apart(q, i) && !core_node(core, i)->is_monitored &&
+        if (i != own && has_booted_apart(q, i) &&
             core_node(core, i)->reach_by[q->seat - 1] == REACH_UP)
             return true;
     return false;
