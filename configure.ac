@@ -1,6 +1,6 @@
 AC_PREREQ([2.71])
 dnl The version number; CONTRIBUTING.md, "Making a release".
-AC_INIT([ephor], [0.5.0~dev14], [], [ephor])
+AC_INIT([ephor], [0.5.0~dev15], [], [ephor])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([orchestrator/ephord.c])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-ustar dist-xz no-dist-gzip -Wall -Wno-portability])

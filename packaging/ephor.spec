@@ -3,7 +3,7 @@
 %{!?_unitdir: %global _unitdir %{_prefix}/lib/systemd/system}
 
 Name:           ephor
-Version:        0.5.0~dev14
+Version:        0.5.0~dev15
 Release:        1%{?dist}
 Summary:        Health checks, restarts and failover of services
 License:        Apache-2.0

@@ -330,6 +330,8 @@ struct member_probe {
     char failure[TEXT_SIZE]; /* of the newest probe; "": It has not failed. */
 };
 
+enum { FAILED_TRIES_MAX = 250 };
+
 struct member_instance {       /* What else the ledger knows of the instance on a member. */
     uint64_t former_index;     /* It was started under this policy, whose definition was another. */
     int64_t booted_ms;         /* Its node has booted then, and Ephor has not started it since. */
@@ -341,6 +343,7 @@ struct member_instance {       /* What else the ledger knows of the instance on 
     bool is_restart_lost;      /* Or Ephor has lost its node then, and it may have gone on. */
     bool is_starting;          /* Or its node has declined it, because an earlier start goes on. */
     bool has_answered_wrongly; /* That was the reason for the first restart of its outage. */
+    uint8_t failed_tries;      /* So many restarts of this outage have reported a failure. */
     uint8_t failed_halts;      /* in a row, up to FAILED_STOPS_MAX */
     bool is_halted;            /* It is part of a clone, and Ephor has stopped it. */
     bool owes_halt;            /* What it requires was stopped, but it could not be. */

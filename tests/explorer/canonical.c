@@ -173,6 +173,7 @@ static int64_t since_form(const struct core *core, const struct member *m, const
 static void instance_form(struct member_instance *instance, int64_t now_ms)
 {
     bool was_first = instance->failed_ms != 0 && instance->failed_ms <= instance->doubted_ms;
+    instance->failed_tries = 0; /* The tries are limited, too. */
     if (instance->restarted_ms != 0)
         instance->restarted_ms = past(instance->restarted_ms, now_ms, REMEMBERED_MS, 1);
     instance->failed_ms = past(instance->failed_ms, now_ms, REMEMBERED_MS, was_first ? 1 : 0);

@@ -66,7 +66,8 @@ void ledger_note_boot(struct core *core, int32_t member)
     bool is_standby = s->run == RUN_ACTIVE && s->active != member;
     if (m->has_more && !ledger_is_busy(m))
         core_change_member(core, m)->instance = (struct member_instance){
-            .former_index = is_standby ? ledger_instance_of(core, member)->former_index : 0};
+            .former_index = is_standby ? ledger_instance_of(core, member)->former_index : 0,
+            .failed_tries = ledger_instance_of(core, member)->failed_tries};
     if (s->has_users)
         core_change_member(core, m)->instance.booted_ms = core->at_ms;
     if (s->is_stop_failed && s->active == member) {

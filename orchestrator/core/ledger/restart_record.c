@@ -350,6 +350,11 @@ static void note_end_of_command(struct core *core, struct member *m, enum order_
     instance->is_halted = false;
     instance->restarted_ms = core->at_ms;
     instance->is_restart_failed = result != RESULT_DONE && result != RESULT_UNKNOWN;
+    if (core_member_more(core, m)->tries <= 1)
+        instance->failed_tries = 0;
+    if (core->rules >= RULES_EVIDENCE && instance->is_restart_failed &&
+        instance->failed_tries < FAILED_TRIES_MAX)
+        instance->failed_tries++;
     instance->is_restart_lost = result == RESULT_UNKNOWN;
     instance->is_starting = false;
 }

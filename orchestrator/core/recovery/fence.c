@@ -4,6 +4,7 @@
 #include "orchestrator/base/text.h"
 #include "orchestrator/core/addresses/vips.h"
 #include "orchestrator/core/journal.h"
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/ledger/review.h"
 #include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/rules/budget.h"
@@ -73,6 +74,8 @@ static void end_well(struct core *core, int32_t i, const char *how, struct effec
     core_mark_to_diagnose(core, node);
     verdict_refresh_silence(core, i, effects);
     journal_add(effects, SEVERITY_WARNING, EVENT_FENCE, node->name, "is off: %s", how);
+    for (int32_t m = node->members; m != NONE; m = core_member(core, m)->next_on_node)
+        ledger_forget_definition(core, m); /* A boot starts what is defined by then. */
     for (int32_t v = 0; v < core_vip_count(core); v++)
         if (core_vip(core, v)->holder == i && core_vip(core, v)->phase == VIP_RELEASING)
             vip_freed(core, core_vip(core, v), "was switched off", effects);

@@ -456,7 +456,10 @@ static bool has_found_nothing(const struct core *core, int32_t member, const str
 void probe_note_stop(struct core *core, int32_t member, const struct fact *f)
 {
     const struct member_probe *p = probe_of(core, member);
-    if (f->kind != FACT_OUTCOME || !has_hung(f))
+    /* After a boot, the checks may answer only when the stop has already failed. */
+    bool stays_suspect = f->kind == FACT_OUTCOME && f->outcome.result != RESULT_DONE &&
+                         (has_hung(f) || p->suspicion == SUSPICION_BOOTED);
+    if (!stays_suspect)
         note_command(core, member);
     if (!probe_applies(core, core_member(core, member)->service) || p->instance == INSTANCE_ABSENT)
         return;

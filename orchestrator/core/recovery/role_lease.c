@@ -198,8 +198,14 @@ bool role_lease_advance(struct core *core, const struct service *s, enum role_du
         vip->role.arming = ARMING_NONE;
     if (vip->phase == VIP_RELEASING)
         return false;
-    if (vip->phase != VIP_FREE &&
-        (vip->holder != node || (duty == ROLE_PAUSED && can_rest(core, s, vip)))) {
+    bool rests = vip->holder == node && duty == ROLE_PAUSED && can_rest(core, s, vip);
+    /* A node that has died unnoticed would seem to be dismissed, so it has to answer first. */
+    if (rests && core->rules >= RULES_PLANNER && is_armed(vip) &&
+        vip->role.order < core->directed_index) {
+        begin_arming(core, vip);
+        return true;
+    }
+    if (vip->phase != VIP_FREE && (vip->holder != node || rests)) {
         release(core, s, vip, effects);
         return true;
     }

@@ -94,6 +94,9 @@ static int64_t end_of_pause_ms(const struct core *core, int32_t member, bool can
         return 0;
     if (can_move)
         return instance->restarted_ms + settings->restart_grace_ms + START_PAUSE_MS;
+    /* A command that has failed was no slow start, so it brings no long pause nearer. */
+    if (!instance->is_restart_failed && tries >= instance->failed_tries + settings->restart_tries)
+        tries -= instance->failed_tries;
     return instance->restarted_ms +
            restart_pace_pause_ms(settings, tries, instance->is_restart_failed);
 }

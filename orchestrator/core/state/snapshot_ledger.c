@@ -11,7 +11,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
                    instance.is_declared || instance.failed_ms != 0 || instance.doubted_ms != 0 ||
                    instance.owes_halt || instance.is_refuge || instance.is_restart_failed ||
                    instance.is_restart_lost || instance.is_starting ||
-                   instance.has_answered_wrongly;
+                   instance.has_answered_wrongly || instance.failed_tries > 0;
     visit_bool(v, &has_worked);
     visit_bool(v, &has_any);
     if (v->mode == VISIT_READ)
@@ -23,6 +23,7 @@ static void visit_instance(struct visit *v, struct core *core, struct member *m)
     visit_time(v, &instance.halt_again_ms);
     visit_time(v, &instance.restarted_ms);
     visit_bool(v, &instance.is_restart_failed);
+    visit_u8(v, &instance.failed_tries, FAILED_TRIES_MAX + 1);
     visit_bool(v, &instance.is_restart_lost);
     visit_bool(v, &instance.is_starting);
     visit_bool(v, &instance.has_answered_wrongly);
