@@ -133,6 +133,18 @@ static void restart_after_errors(bool is_wrong)
     run(DO_RESTART, S1, N1);
 }
 
+static void regain_after_a_gap(bool is_wrong)
+{
+    open_world(describe(TRAIT(ADDRESS), 1));
+    write_row("s1a", "10.0.0.1 granted to n1");
+    gen_world_set_address(&world, 0, N1, true);
+    wait_for(60000);
+    strike(ON_SSH, S1, N1, GEN_PATIENCE_MS);
+    gen_world_set_address(&world, 0, N1, false);
+    wait_for(is_wrong ? 2000 : 1000);
+    gen_world_set_address(&world, 0, N1, true);
+}
+
 static void move_the_address(bool is_wrong)
 {
     open_world(describe(TRAIT(ADDRESS), 1));
@@ -212,6 +224,7 @@ static const struct {
              {stop_after_a_failed_stop, "ORDERED early-stop"},
              {start_without_the_bottom, "ORDERED early-start"},
              {restart_after_errors, "PATIENT impatient"},
+             {regain_after_a_gap, "PATIENT impatient"},
              {move_the_address, "WAIT-OUT early-grant"},
              {leave_it_down, "ACTS-IF-POSSIBLE stays-down"},
              {report_an_outage, "TRUTHFUL hidden-outage"},

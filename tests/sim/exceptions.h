@@ -34,6 +34,9 @@
     X(PAUSED_PRIMARY, "paused-primary", "ONE-PRIMARY",                                             \
       "A lease has the assumptions of a VIP lease, so a paused primary may serve for the rest "    \
       "of its lease when it resumes.")                                                             \
+    X(PAUSED_WRITES, "paused-writes", "DATA-FIRST", \
+      "With asynchronous replication, its rejoin discards the writes of that time, like all " \
+      "others after its last reading.") \
     X(CLOSED_PORTS, "closed-ports", "ONE-PRIMARY",                                                 \
       "Without a watchdog, an old member whose stop fails or is late goes on running behind its "  \
       "closed ports.")                                                                             \
@@ -96,6 +99,9 @@
       "controller does not take over.") \
     X(SET_ASIDE, "set-aside", "ACTS-IF-POSSIBLE", \
       "While a gateway is set aside, the loss of the active machine needs a person.") \
+    X(STRICT_GAP, "strict-gap", "ACTS-IF-POSSIBLE", \
+      "With `--strict`, a controller that has lost both the gateway and the other controller " \
+      "waits for that controller or for a person.") \
     X(PAIR_KEEPER, "pair-keeper", "LEADER-FRESH",                                                  \
       "Either of two controllers with Raft extends leases while the other one is missing.")        \
     X(LEADERLESS_REPAIR, "leaderless-repair", "JOURNALED, LEADER-FRESH",                           \

@@ -7,6 +7,8 @@
 #include "tests/generated/judge/judge.h"
 
 enum { DELAY_MS = 20000, LAPSE_MS = 15000, CAUSE_MS = 60000, SETTLED_MS = 30000 };
+enum { BRIDGED_MS = 300 }; /* A lease has to outlast this gap, with TCP's repetition. */
+enum { REGAIN_MS = 500 };  /* A client's own TCP needs about as long to go on after a gap. */
 enum { RESTART_WINDOW_MS = 600000, MOVES_WINDOW_MS = 3600000 };
 
 /* ---------------------------------------------------------------- reasons */
@@ -295,7 +297,37 @@ void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)
                    gen_is_recent(j, j->nodes[node].unattended_ms, LAPSE_MS) &&
                        !is_promised(j, s, node)))
         return;
+    /* No lease outlasts every gap. PATIENT limits what the gap costs clients. */
+    if (address != j->w->role_address[s] && j->w->now_ms < j->brief_end_ms + REGAIN_MS &&
+        j->brief_end_ms - j->brief_ms > BRIDGED_MS &&
+        gen_serves_on(j->w, &j->w->lasting, s, node) && !has_reason(j, s)) {
+        j->records[s].regain_ms = j->brief_end_ms + REGAIN_MS;
+        j->records[s].lapsed_node = node;
+        return;
+    }
     check_interruption(j, s, node, "by-lapse");
+}
+
+static bool has_further_fault(const struct gen_judge *j)
+{
+    for (int32_t kind = 0; kind < ON_KINDS; kind++)
+        if (gen_is_recent(j, j->event_ms[kind], LAPSE_MS))
+            return true;
+    return false;
+}
+
+void gen_harm_look(struct gen_judge *j, int32_t s)
+{
+    struct gen_record *r = &j->records[s];
+    bool is_late = j->w->now_ms > r->regain_ms;
+    if (r->regain_ms == 0 || (!is_late && (j->w->now_ms < j->brief_end_ms ||
+                                           !gen_serves_on(j->w, &j->w->now, s, r->lapsed_node))))
+        return;
+    r->regain_ms = 0;
+    if (is_late && gen_is_judged(j, s) && !has_further_fault(j))
+        gen_blame(j, BREACH_IMPATIENT, s, "by-lapse",
+                  "s%d has lost its address on n%d for longer than the fault", s + 1,
+                  r->lapsed_node + 1);
 }
 
 /* A reason of one service on the node is enough, for its safety comes before the others. */

@@ -246,6 +246,8 @@ static void review_machines(struct gen_judge *j)
 {
     const struct gen_world *w = j->w;
     j->actors = find_actors(w);
+    j->has_lost_gateway =
+        w->now.quorum == 0 && (j->has_lost_gateway || gen_has(w->now.cluster, ON_NO_GATEWAY));
     gen_note_until(j, &j->omitted_ms, gen_has(w->now.cluster, ON_OMITTED));
     gen_note_until(j, &j->unmanned_ms, j->actors == 0);
     j->has_restarts |= w->now.running != GEN_BIT(w->in.controllers) - 1;
@@ -273,6 +275,7 @@ static void on_change(void *data)
         struct gen_record *r = &j->records[s];
         gen_instances_review(j, s);
         gen_outages_note_claims(j, s);
+        gen_harm_look(j, s);
         if (r->is_served == gen_is_served(w, &w->now, s))
             continue;
         r->is_served = !r->is_served;
@@ -362,10 +365,12 @@ void gen_judge_note_event(struct gen_judge *j, const struct gen_fault *event)
     j->was_paused_at_rest =
         event->kind == ON_PAUSE ? is_calm : j->was_paused_at_rest && target != AT_SERVICE;
     j->is_at_rest = false;
-    if (event->is_brief)
+    if (event->is_brief) {
         j->brief_ms = j->w->now_ms;
-    else
+        j->brief_end_ms = event->until_ms;
+    } else {
         j->event_ms[event->kind] = j->w->now_ms;
+    }
     gen_judge_note_end(j);
 }
 
@@ -433,8 +438,10 @@ void gen_judge_look(struct gen_judge *j, const struct gen_status *status)
         gen_harm_note_no_leader(j);
     if (has_changed)
         on_change(j);
-    FOR_EACH_BIT (s, gen_services(&j->w->in))
+    FOR_EACH_BIT (s, gen_services(&j->w->in)) {
+        gen_harm_look(j, s);
         gen_outages_look(j, s);
+    }
     gen_addresses_look(j);
     gen_reports_look(j);
 }

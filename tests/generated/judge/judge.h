@@ -104,7 +104,8 @@ struct gen_record { /* of one service */
     struct gen_times named, orders[GEN_NODES];
     /* harm.c */
     int64_t reason_ms, request_ms;
-    int32_t served_node;
+    int64_t regain_ms; /* An address that lapsed in a brief fault is due back then; or 0. */
+    int32_t served_node, lapsed_node;
     struct gen_times restarts[GEN_NODES], moves;
     uint64_t restart_orders[GEN_NODES]; /* the newest that was counted */
     /* outages.c */
@@ -142,11 +143,12 @@ struct gen_judge {
     uint64_t told; /* The story has these breaches, as bits. */
     struct gen_record records[GEN_SERVICES];
     struct gen_status status;
-    int64_t leader_ms;   /* The status has had a leader since then. */
-    bool has_restarts;   /* A controller has been off. */
-    int64_t omitted_ms;  /* The source has omitted its node until then. */
-    int64_t unmanned_ms; /* No controllers could act until then. */
-    uint32_t actors;     /* These controllers can act together. */
+    int64_t leader_ms;     /* The status has had a leader since then. */
+    bool has_restarts;     /* A controller has been off. */
+    int64_t omitted_ms;    /* The source has omitted its node until then. */
+    int64_t unmanned_ms;   /* No controllers could act until then. */
+    bool has_lost_gateway; /* since the pair has lost its quorum */
+    uint32_t actors;       /* These controllers can act together. */
     struct gen_node_record {
         uint32_t boots;
         int64_t booted_ms, reached_ms, unattended_since_ms; /* It has been so since then. */
@@ -157,7 +159,7 @@ struct gen_judge {
     } nodes[GEN_NODES];
     int32_t fences;
     int64_t apart_ms; /* The controllers of a pair were last separated then. */
-    int64_t event_ms[ON_KINDS], brief_ms;
+    int64_t event_ms[ON_KINDS], brief_ms, brief_end_ms;
     int32_t disturbances; /* These count the events and their ends since the last rest. */
     enum gen_event_kind first_disturbance;
     bool is_at_rest, was_paused_at_rest;
@@ -240,6 +242,7 @@ void gen_harm_review(struct gen_judge *j);
 void gen_harm_note_no_leader(struct gen_judge *j);
 void gen_harm_check_command(struct gen_judge *j, const struct gen_command *command);
 void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node);
+void gen_harm_look(struct gen_judge *j, int32_t service);
 void gen_harm_check_fence(struct gen_judge *j, int32_t node);
 void gen_harm_check_outage(struct gen_judge *j, int32_t service); /* It has just begun. */
 

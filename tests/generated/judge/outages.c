@@ -305,6 +305,10 @@ void gen_outages_look(struct gen_judge *j, int32_t s)
                        (gen_uses(&w->in, FEATURE_SITES) ? GEN_SITE_WAIT_MS : 0);
     if (r->wrong_ms == GEN_NEVER || gen_is_recent(j, r->wrong_ms, bound_ms))
         return;
+    if (gen_excuse(j, EXCEPTION_STRICT_GAP, j->has_lost_gateway)) {
+        r->wrong_ms = GEN_NEVER;
+        return;
+    }
     bool is_over = r->wrong == BREACH_STAYS_DOWN && w->fault_count == 0;
     gen_blame(j, is_over ? BREACH_NOT_BACK : r->wrong, s, describe_outage(j, s),
               "s%d has been %s for %lld s, although Ephor could put that right", s + 1,

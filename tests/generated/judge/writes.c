@@ -12,6 +12,9 @@ enum {
     UNLOGGED_MS = 10000,
     /* The manual adds site_wait, and the defaults of fence_after and of a fence device. */
     FENCING_MS = 5000 + 30000,
+    /* The leader ends the lease of a resumed node within two seconds, and then rejoins it. */
+    RESUMED_WRITES = 2000 / GEN_WRITE_MS,
+    RESUMED_MS = 60000,
 };
 
 void gen_writes_note_reading(struct gen_judge *j, int32_t s, int32_t node, int32_t controller)
@@ -64,7 +67,11 @@ static void check_rejoin(struct gen_judge *j, const struct gen_command *c)
     int64_t acknowledged = w->branches[c->service][copy->branch].acknowledged;
     int64_t lost = (copy->end < acknowledged ? copy->end : acknowledged) -
                    gen_data_extent(w, c->service, c->primary, copy->branch);
-    if (lost > 0 && gen_is_active(w, c->service, c->primary))
+    const struct gen_service *service = &w->in.services[c->service];
+    bool has_resumed = gen_is(service, TRAIT_ROLE_LEASE) && !gen_is(service, TRAIT_SYNCHRONOUS) &&
+                       gen_is_recent(j, j->nodes[c->node].frozen_ms, RESUMED_MS);
+    if (lost > 0 && gen_is_active(w, c->service, c->primary) &&
+        !gen_excuse(j, EXCEPTION_PAUSED_WRITES, has_resumed && lost <= RESUMED_WRITES))
         gen_blame(j, BREACH_DISCARDED, c->service, "",
                   "a rejoin discards %lld acknowledged writes of s%d on n%d", (long long)lost,
                   c->service + 1, c->node + 1);
