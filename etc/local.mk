@@ -50,7 +50,7 @@ $(nodist_sessionscope_DATA): $(top_srcdir)/etc/systemd/handover-session.conf.in
 install-exec-hook:
 	$(MKDIR_P) '$(DESTDIR)$(sysconfdir)/ephor/conf.d'
 
-# Told where an address is; the manual says how, ephor.conf(5).
+# Programs that update a cloud or a router when an address moves; see doc/providers.md.
 providersdir = $(prefix)/lib/ephor/providers
 dist_providers_SCRIPTS = etc/providers/aws etc/providers/hetzner etc/providers/openstack \
 	etc/providers/rfc2136 etc/providers/route
@@ -104,5 +104,5 @@ check-templates: ephorctl
 
 samplesdir = $(datadir)/ephor/examples
 dist_samples_DATA = etc/samples/ephor.conf etc/samples/three-controllers.conf \
-	etc/samples/fifty-nodes.conf etc/samples/examples.conf etc/samples/reference.conf \
+	etc/samples/fifty-nodes.conf etc/samples/examples.conf \
 	etc/bgp/bird.conf etc/bgp/frr.conf

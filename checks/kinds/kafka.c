@@ -573,8 +573,8 @@ const struct ephor_kind kind_kafka = {
 static const struct conf_row rows[] = {
     ARRAY("checks.*.topics", TEXT, PATTERNS_MAX, .only = "kafka",
           .flags = CONF_PARAM | CONF_HAS_MACROS,
-          .help =
-              "Patterns for the topics whose partitions count; \"!\" excludes. If not set, all."),
+          .help = "Shell patterns for the topics whose partitions count, written as in "
+                  "checks.*.rows. If not set, all count."),
     TEXT("checks.*.brokers_warning", RANGE, 63, .only = "kafka", .flags = CONF_PARAM,
          .help = "Range for the number of live brokers; outside of it the check is WARNING."),
     TEXT("checks.*.brokers_critical", RANGE, 63, .only = "kafka", .flags = CONF_PARAM,

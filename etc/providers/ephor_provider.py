@@ -1,4 +1,4 @@
-"""What the included providers share: the contract of ephor.conf(5), "PROVIDERS", and an HTTP client."""
+"""What the included providers share: the contract of providers.md in Ephor's documentation, and an HTTP client."""
 from __future__ import annotations
 
 import abc

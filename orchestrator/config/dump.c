@@ -287,6 +287,9 @@ static void print_range(const struct conf_row *row, struct buf *out)
     else if (row->type == CONF_TYPE_ARRAY)
         buf_format(out, " of at most %lld, each %s", (long long)row->max,
                    conf_type_text(row->element));
+    else if (row->type == CONF_TYPE_TEXT || row->type == CONF_TYPE_WORD ||
+             row->type == CONF_TYPE_LINK || row->type == CONF_TYPE_HOST_KEY)
+        buf_format(out, " of at most %lld byte%s", (long long)row->max, row->max == 1 ? "" : "s");
 }
 
 /* "a" or "b" */
@@ -302,8 +305,36 @@ static void print_choices(const char *choices, struct buf *out)
 static void print_types(const struct conf_row *row, struct buf *out)
 {
     char types[CONF_TYPES_SIZE];
-    buf_text(out, "; for checks of type ");
+    buf_format(out, "; for %s of type ",
+               text_starts_with(row->path, "discover.") ? "sources" : "checks");
     print_choices(conf_row_types(row, types), out);
+}
+
+/* A group in `defaults` accepts only some settings of its kind of object. */
+static void print_inherited_settings(const struct conf_row *group, struct buf *out)
+{
+    if (!text_starts_with(group->path, "defaults.")) {
+        buf_format(out, "; with the settings of %s", group->like);
+        return;
+    }
+    const char *separator = ": ";
+    buf_format(out, "; with the settings of %s that can have defaults", group->like);
+    CONF_EACH_ROW (row) {
+        const char *name = conf_row_name(row, group->like);
+        if (name != NULL && (row->flags & CONF_IN_DEFAULTS) != 0) {
+            buf_format(out, "%s%s", separator, name);
+            separator = ", ";
+        }
+    }
+}
+
+static void print_paragraphs(const char *text, struct buf *out)
+{
+    while (*text != '\0') {
+        size_t size = strcspn(text, "\n");
+        buf_format(out, "    %.*s\n", (int)size, text);
+        text += size + (text[size] == '\n');
+    }
 }
 
 static void print_row(const struct conf_row *row, struct buf *out)
@@ -320,11 +351,17 @@ static void print_row(const struct conf_row *row, struct buf *out)
         buf_format(out, "; default %s", row->fallback);
     else if ((row->flags & CONF_REQUIRED) != 0)
         buf_text(out, "; required");
+    if ((row->flags & CONF_HAS_MACROS) != 0 &&
+        (row->type == CONF_TYPE_TEXT || row->type == CONF_TYPE_ARRAY))
+        buf_text(out, "; with macros");
+    if (row->formerly != NULL)
+        buf_format(out, "; alias %s", row->formerly);
     if (row->only != NULL)
         print_types(row, out);
     if (row->like != NULL)
-        buf_format(out, "; with the settings of %s", row->like);
-    buf_format(out, "\n    %s\n", row->help);
+        print_inherited_settings(row, out);
+    buf_text(out, "\n");
+    print_paragraphs(row->help, out);
 }
 
 void conf_print_schema(struct buf *out)

@@ -76,8 +76,7 @@ CONF_LIBS = libconf.a libchecks.a libsys.a libmachine.a libproto.a libbase.a $(I
 EXTRA_DIST += etc/samples orchestrator/config/schema/settings_page.py
 
 .PHONY: update-reference
-update-reference: test_conf_schema ephord
-	CK_VERBOSITY=silent ./test_conf_schema print_reference >$(srcdir)/etc/samples/reference.conf
+update-reference: ephord
 	$(srcdir)/orchestrator/config/schema/settings_page.py >settings.md
 	mv settings.md $(srcdir)/doc/settings.md
 

@@ -33,23 +33,31 @@ enum {
  * of that type. */
 #define SERVICE_SETTINGS(X)                                                                        \
     X(active_min, SHARE, "active_min", 1, 1000, .fallback = "1",                                   \
-      .help = "Minimum number or share of working members with active = \"all\". With fewer, "     \
-              "the service is CRITICAL, and maintenance does not reduce the number below this.")   \
+      .help = "Minimum number or share of working members with active = \"all\". With fewer, the " \
+              "service is CRITICAL, and maintenance does not reduce the number below this. It "    \
+              "is UNKNOWN if the number depends on holders of its addresses that have worked and " \
+              "are UNKNOWN now. A share is rounded up, and omits new members until they have "     \
+              "been checked.\n"                                                                    \
+              "While the minimum is met, the service is OK, and failed members are tolerated: "    \
+              "they are listed among the problems, but cause no notifications. A discovered node " \
+              "is tolerated if all its members are. A number above 1 tolerates only discovered "   \
+              "members. Warnings of members that work always cause notifications.")                \
     X(start_grace_ms, DURATION, "start_grace", MS, DAY,                                            \
       .help = "Time in which a newly discovered member has to become ready. The default is 2m.")   \
     X(allow_empty, BOOL, "allow_empty", .fallback = "false",                                       \
       .help = "Whether a service with discovered members may be scaled to zero.")                  \
     X(restart_tries, INT, "restart_tries", 0, 8, .fallback = "1",                                  \
-      .help = "Number of restarts of a member before the service moves. Unless it is set, "        \
-              "addresses do not wait for a slow restart.")                                         \
+      .help = "Number of restarts of a member before the service moves. Unless the file sets it, " \
+              "addresses do not wait for a slow restart; see rule 9 in ephord(8).")                \
     X(restart_budget, INT, "restart_budget", 0, 8, .fallback = "3",                                \
-      .help = "Maximum number of restarts of a member within restart_window. If neither is set, "  \
-              "further restarts only come more slowly.")                                           \
+      .help = "Maximum number of restarts of a member within restart_window. It is a hard limit "  \
+              "only if the file sets one of the two, with any value. Otherwise further restarts "  \
+              "only come more slowly; see rule 9 in ephord(8).")                                   \
     X(restart_window_ms, DURATION, "restart_window", SECOND, 7 * DAY, .fallback = "\"10m\"",       \
       .help = "Period for restart_budget.")                                                        \
     X(restart_grace_ms, DURATION, "restart_grace", 0, HOUR,                                        \
       .help = "Time in which the checks must confirm that a restart was successful. The default "  \
-              "is 10s, or 40s with an agent.")                                                     \
+              "is 10s, or 40s with an agent, whose monitoring is slower.")                         \
     X(hold_down_ms, DURATION, "hold_down", 0, DAY, .fallback = "\"30s\"",                          \
       .help =                                                                                      \
           "Minimum time between the second and third automatic move within moves_window; it "      \
@@ -57,19 +65,24 @@ enum {
     X(failback_after_ms, DURATION, "failback_after", 0, 7 * DAY, .fallback = "\"5m\"",             \
       .help = "How long the preferred member must be healthy before an automatic failback.")       \
     X(moves_max, INT, "moves_max", 1, 8, .fallback = "6",                                          \
-      .help = "Maximum number of automatic moves within moves_window; moves away from an "         \
-              "unreachable node are not limited. Services that belong together share one budget. " \
-              "If neither is set, a service that is down still moves once a minute.")              \
+      .help = "Maximum number of automatic moves within moves_window. It does not limit moves "    \
+              "away from an unreachable node. Unless the file sets one of the two, a service "     \
+              "that is down still moves once a minute. Services that belong together share the "   \
+              "budget of the service that the others follow.")                                     \
     X(moves_window_ms, DURATION, "moves_window", SECOND, 7 * DAY, .fallback = "\"1h\"",            \
       .help = "Period for moves_max.")                                                             \
     X(site_wait_ms, DURATION, "site_wait", 0, DAY, .fallback = "\"30s\"",                          \
       .help = "How long the service must fail before it moves to another site.")                   \
     X(site_moves_max, INT, "site_moves_max", 0, 8, .fallback = "2",                                \
-      .help = "Maximum number of automatic moves to another site within moves_window; it never "   \
-              "keeps a service on an unreachable node. 0: only operators move it there.")          \
+      .help = "Maximum number of automatic moves to another site within moves_window, including "  \
+              "failbacks. It never keeps a service on an unreachable node, or without an active "  \
+              "member. Unless the file sets it, moves_max or moves_window, a service that is "     \
+              "down still moves once a minute. 0: only operators move it to another site, "        \
+              "whatever fails.")                                                                   \
     X(flaps_max, INT, "flaps_max", 0, 8, .fallback = "5",                                          \
-      .help = "Number of failures within flaps_window after which a member takes over only if no " \
-              "other can. 0: no limit.")                                                           \
+      .help = "Number of failures within flaps_window after which a member counts as flapping. "   \
+              "It then takes over only if no other member can. A failure counts once until the "   \
+              "member works again, and not during maintenance. 0: no member counts as flapping.")  \
     X(flaps_window_ms, DURATION, "flaps_window", SECOND, 7 * DAY, .fallback = "\"10m\"",           \
       .help = "Period for flaps_max.")
 

@@ -1,5 +1,5 @@
 /* The types of sources. A new one needs its file, a row here, its settings in the schema, and a
- * section in ephor.conf(5). */
+ * section in doc/discovery.md. */
 #ifndef DISCOVERY_TYPES_H
 #define DISCOVERY_TYPES_H
 

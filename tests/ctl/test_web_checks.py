@@ -176,8 +176,9 @@ def expect(state, text, settings):
 
 def example(name, port, secret="right"):
     """The settings of a check in the manual, with the port and the secret of the test."""
-    manual = pathlib.Path(HERE, "../../doc/ephor.conf.5").read_text("utf-8")
-    settings = re.search(rf"^{name} : {{\n(.*?)^}};", manual, re.M | re.S).group(1).replace("\\e", "\\")
+    manual = pathlib.Path(HERE, "../../doc/check-types.md").read_text("utf-8")
+    found = re.search(rf"^    {name} : {{(?:\n(.*?)^    }};|([^\n]*)}};$)", manual, re.M | re.S)
+    settings = found[1] or found[2]
     settings = settings.replace("$ADDRESS$", f"$ADDRESS$:{port}").replace("port = 8443", f"port = {port}")
     return re.sub(r"/etc/ephor/[\w.]+", secret, settings)
 

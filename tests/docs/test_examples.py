@@ -202,11 +202,11 @@ def commands_of(text: str) -> list[str]:
 
 def test_device_rules() -> None:
     """systemd resolves a path when the unit starts, so a device that appears later would stay forbidden."""
-    with open(f"{TOP}/doc/ephor.conf.5", encoding="utf-8") as file:
-        rules = re.findall(r"DeviceAllow=(\S+)", file.read())
+    with open(f"{TOP}/doc/quorums.md", encoding="utf-8") as file:
+        rules = re.findall(r"DeviceAllow=([^\s`]+)", file.read())
     assert rules, "the rules for devices are not found"
     for rule in rules:
-        claim(rule.startswith("block-"), f"doc/ephor.conf.5: DeviceAllow={rule} names no group")
+        claim(rule.startswith("block-"), f"doc/quorums.md: DeviceAllow={rule} names no group")
 
 
 def claim_all_work(results: list[tuple[str, str]]) -> None:

@@ -106,7 +106,7 @@ def ports_stay_open_without_the_controllers(lab):
 
 
 def rule_for_boot():
-    with open(os.path.join(TOP, "doc", "ephor.conf.5"), encoding="utf-8") as file:
+    with open(os.path.join(TOP, "doc", "addresses.md"), encoding="utf-8") as file:
         return re.search(r"^table inet ephor1-ports$.*?^}", file.read(), re.M | re.S)[0].replace("5432", "80")
 
 

@@ -335,6 +335,8 @@ lint_documents() {
     has_tools mandoc xgettext || return
     tell_all < <(po/catalogue.sh check 2>&1)
     tell_all < <(mandoc -Tlint -W warning doc/*.[578] 2>&1)
+    tell_all < <(awk -f doc/generate/read_settings.awk -f doc/generate/manual_page.awk doc/settings.md doc/ephor.conf.5 |
+        mandoc -Tlint -W warning 2>&1 | sed 's/<stdin>/the generated ephor.conf.5/')
 }
 
 cd "$src" || exit 1

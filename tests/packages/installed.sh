@@ -59,7 +59,7 @@ expect "ephord knows its version and commit" says "$version (commit $commit)" ep
 expect "it has what setup and operators need" has_files /etc/ephor /usr/bin/ssh-keyscan \
     /usr/share/man/man{8/{ephord,ephorctl,ephor-gate,ephor-node}.8,5/ephor.conf.5,7/ephor-{plugins,providers}.7}.gz \
     /usr/lib/ephor/providers/{aws,hetzner,openstack,rfc2136,route,ephor_provider.py} \
-    /usr/share/doc/ephor/{README,NEWS,SECURITY,operations}.md /usr/share/ephor/examples/ephor.conf \
+    /usr/share/doc/ephor/{README,NEWS,SECURITY,operations}.md /usr/share/ephor/examples/{ephor,reference}.conf \
     /usr/share/{bash-completion/completions/ephorctl.bash,zsh/vendor-completions/_ephorctl} \
     /usr/share/fish/vendor_completions.d/ephorctl.fish /usr/lib/ephor/plugins/check_ephor \
     /usr/libexec/ephor/ephor-node-portable

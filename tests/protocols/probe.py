@@ -37,9 +37,9 @@ def secret(password, setting="secret_file"):
 
 
 def example(name, kind, password=""):
-    """The settings of a check in ephor.conf(5)."""
-    with open(f"{TOP}/doc/ephor.conf.5", encoding="utf-8") as file:
-        settings = re.search(rf'^{name} : {{ (type = "{kind}";.*?)}};', file.read(), re.M | re.S)[1]
+    """The settings of a check in doc/check-types.md."""
+    with open(f"{TOP}/doc/check-types.md", encoding="utf-8") as file:
+        settings = re.search(rf'^    {name} : {{ (type = "{kind}";.*?)}};', file.read(), re.M | re.S)[1]
     return re.sub('secret_file = ".*?";', secret(password), settings)
 
 

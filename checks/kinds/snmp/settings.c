@@ -53,7 +53,7 @@ static void verify(const struct kind_verifier *check)
             check->reject(
                 check, oids[i],
                 "is not an OID: write numbers such as \"1.3.6.1.2.1.1.3.0\", or one of the "
-                "names in ephor.conf(5)");
+                "names in check-types.md");
     for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
         if (check->text(check, pairs[i].setting) != NULL &&
             check->text(check, pairs[i].needs) == NULL)
@@ -71,23 +71,33 @@ static void verify(const struct kind_verifier *check)
 
 static const struct conf_row rows[] = {
     TEXT("checks.*.oid", TEXT, 511, OWN,
-         .help = "Object to read, or with names_oid a column of a table. Required."),
-    TEXT("checks.*.names_oid", TEXT, 511, OWN, .help = "Column with the names of the rows."),
+         .help = "Object to read, such as \"1.3.6.1.2.1.1.3.0\" or \"sysUpTime.0\"; with "
+                 "names_oid, a column of a table. Required. See check-types.md for examples."),
+    TEXT("checks.*.names_oid", TEXT, 511, OWN,
+         .help = "Column with the names of the rows. If it is the same as oid, the name of a row "
+                 "is its index."),
     ARRAY("checks.*.rows", TEXT, PATTERNS_MAX, OWN | CONF_HAS_MACROS,
-          .help = "Patterns for the names of the rows to read; \"!\" excludes. If not set, all."),
+          .help = "Shell patterns for the names of the rows to read. A pattern that begins with ! "
+                  "excludes rows. If no pattern includes rows, all others are read. A check reads "
+                  "up to 1024 rows."),
     TEXT("checks.*.select_oid", TEXT, 511, OWN,
          .help = "Second column that selects rows, such as \"ifAdminStatus\"."),
     TEXT("checks.*.select", TEXT, 255, OWN,
-         .help = "Rows with another value in select_oid are left out."),
+         .help = "Value that a row must have in select_oid, written like expect. Rows with another "
+                 "value are left out; rows without a value are checked."),
     TEXT("checks.*.total_oid", TEXT, 511, OWN,
-         .help = "Object or column of which the value is a share, in percent."),
+         .help = "Object or column of which the value is a share, in percent. Rows whose total is "
+                 "0 are skipped."),
     DURATION("checks.*.rate", SECOND, DAY, OWN,
-             .help = "The value is the increase per second, averaged over at least this time."),
-    TEXT("checks.*.scale", TEXT, 31, OWN, .help = "Factor for the value, such as \"0.1\"."),
+             .help =
+                 "Makes the value the increase per second, averaged over at least this time. Many "
+                 "devices update their counters only every 10 seconds; \"1m\" suits them."),
+    TEXT("checks.*.scale", TEXT, 31, OWN,
+         .help = "Factor for the value, such as \"8\" for bits or \"0.1\" for tenths of a degree."),
     CHOICE("checks.*.version", "1|2c|3", OWN,
            .help = "Version of SNMP. If not set, 3 with user and otherwise 2c."),
     CHOICE("checks.*.auth", "md5|sha1|sha224|sha256|sha384|sha512", OWN,
-           .help = "Authentication protocol of SNMPv3."),
+           .help = "Authentication protocol of SNMPv3. Its password is in secret_file."),
     CHOICE("checks.*.privacy", "aes128|aes192|aes256", OWN, .help = "Encryption of SNMPv3."),
     TEXT("checks.*.privacy_secret_file", PATH, 1023, OWN,
          .help = "File with the privacy password, mode 0600. If not set, secret_file is used."),

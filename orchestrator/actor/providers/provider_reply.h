@@ -1,4 +1,4 @@
-/* The lines "ephor-NAME: VALUE" on the standard output of a provider; see ephor.conf(5). Exit
+/* The lines "ephor-NAME: VALUE" on the standard output of a provider; see doc/providers.md. Exit
  * statuses could not carry this, because programs of the first contract may exit with any. */
 #ifndef ACTOR_PROVIDERS_PROVIDER_REPLY_H
 #define ACTOR_PROVIDERS_PROVIDER_REPLY_H

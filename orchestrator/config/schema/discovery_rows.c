@@ -6,7 +6,7 @@ const struct conf_row conf_discovery_rows[] = {
     {.path = "discover",
      .type = CONF_TYPE_MAP,
      .max = SOURCES_MAX,
-     .help = "Sources that list nodes."},
+     .help = "Sources that list nodes. See discovery.md."},
     CHOICE("discover.*.type", "file|http|dns|consul|kubernetes|command", .flags = CONF_REQUIRED,
            FIELD(Source, type), .help = "Where the list comes from."),
     ARRAY("discover.*.networks", TEXT, ENTRIES_MAX, .min = 1, .flags = CONF_REQUIRED,
@@ -25,15 +25,20 @@ const struct conf_row conf_discovery_rows[] = {
     INT("discover.*.max_nodes", 1, 50000, .fallback = "20000", FIELD(Source, nodes_max),
         .help = "Maximum number of nodes from this source, including absent ones."),
     TEXT("discover.*.secret_file", PATH, 255, FIELD(Source, secret_file),
-         .help = "File on each controller with the token for the source."),
+         .help =
+             "File on each controller with the credentials, mode 0600, which is read at a reload. "
+             "It has a line token=, or the lines user= and password=, or lines such as "
+             "\"header=Name: value\". A command receives the whole file on its standard input."),
     TEXT("discover.*.path", PATH, 1023, .flags = CONF_PARAM | CONF_NO_EMPTY, .only = "file",
-         .help = "File with the list, or a pattern of files, on each controller. Required."),
+         .help = "File with the list on each controller, or a pattern of files with *, ?, [ ] or "
+                 "{a,b}. Required."),
     TEXT("discover.*.url", WORD, 1023, .flags = CONF_PARAM | CONF_NO_EMPTY,
          .only = "http|consul|kubernetes",
          .help = "URL of the list, of a Consul agent, or of the API server. Required."),
     TEXT("discover.*.tls_ca", PATH, 1023, .flags = CONF_PARAM | CONF_NO_EMPTY,
          .only = "http|consul|kubernetes",
-         .help = "File of trusted CA certificates. The default is those of the system."),
+         .help = "File of trusted CA certificates. The CAs of the system are trusted with or "
+                 "without this file."),
     TEXT("discover.*.tls_cert", PATH, 1023, .flags = CONF_PARAM | CONF_NO_EMPTY,
          .only = "http|consul|kubernetes", .help = "File with a client certificate, in PEM."),
     TEXT("discover.*.tls_key", PATH, 1023, .flags = CONF_PARAM | CONF_NO_EMPTY,
@@ -65,7 +70,7 @@ const struct conf_row conf_discovery_rows[] = {
     ARRAY("discover.*.names", WORD, ENTRIES_MAX, .min = 1, .flags = CONF_PARAM, .only = "dns",
           .help = "Fully qualified names to query. Required."),
     CHOICE("discover.*.record", "SRV|A|AAAA", .flags = CONF_PARAM, .only = "dns",
-           .fallback = "\"SRV\"", .help = "Type of the records: SRV, A or AAAA."),
+           .fallback = "\"SRV\"", .help = "Type of the records."),
     TEXT("discover.*.server", ENDPOINT, HOST_MAX, .flags = CONF_PARAM | CONF_NO_EMPTY,
          .only = "dns",
          .help = "Name server, as host:port. The default is those of /etc/resolv.conf, in turn."),
@@ -74,9 +79,15 @@ const struct conf_row conf_discovery_rows[] = {
     INT("discover.*.port", 1, 65535, .flags = CONF_PARAM,
         .help = "Port of the targets for which the source names none."),
     GROUP("discover.*.node", .like = "nodes.*",
-          .help =
-              "Settings that all nodes from this source have. The default transport is \"none\"."),
+          .help = "Settings that all nodes from this source have. They cannot include address, "
+                  "alias, fence, ssh.key and ssh.known_hosts. The default transport is \"none\"."),
     GROUP("discover.*.services", .like = "services.*",
-          .help = "Makes a monitored service with these settings for each value of a label."),
+          .help =
+              "Makes a monitored, active/active service for each value of a label; see "
+              "discovery-services.md. Of the settings of a service, it accepts only by, prefix, "
+              "select, use, checks, labels, description, runbook, inhibited_by, "
+              "availability_target, and those of defaults.service. allow_empty is true by default, "
+              "unless active_min is set to a number. The labels are defaults for targets that lack "
+              "them. A check with apply is added to each member whose labels match."),
     END,
 };

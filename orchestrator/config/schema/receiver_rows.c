@@ -9,7 +9,7 @@ const struct conf_row conf_receiver_rows[] = {
     {.path = "receivers",
      .type = CONF_TYPE_MAP,
      .max = RECEIVERS_MAX,
-     .help = "Recipients of notifications."},
+     .help = "Recipients of notifications. See notifications.md."},
     CHOICE("receivers.*.type",
            ENUM4("email", EPHOR__RECEIVER_KIND__EMAIL, "webhook", EPHOR__RECEIVER_KIND__WEBHOOK,
                  "command", EPHOR__RECEIVER_KIND__COMMAND, "alertmanager",
@@ -40,8 +40,9 @@ const struct conf_row conf_receiver_rows[] = {
     CHOICE("receivers.*.severity", "warning|critical", .fallback = "\"warning\"",
            .help = "Lowest severity that triggers a notification."),
     DURATION("receivers.*.after", 0, 7 * DAY, .fallback = "\"30s\"", FIELD(Receiver, after_ms),
-             .help = "How long a problem must last before this receiver is notified. Use a "
-                     "longer time for escalations of problems that are not acknowledged."),
+             .help = "How long a problem must last before this receiver is notified. Use a longer "
+                     "time for escalations: the receiver is then only notified of problems that "
+                     "are not acknowledged by that time."),
     DURATION("receivers.*.group_wait", 0, DAY, .fallback = "\"30s\"",
              FIELD(Receiver, group_wait_ms),
              .help = "Minimum time between two messages. Problems that occur in this time are "
@@ -52,21 +53,27 @@ const struct conf_row conf_receiver_rows[] = {
                    "becomes critical, or another check fails, after the acknowledgement. \"none\": "
                    "never."),
     BOOL("receivers.*.moves", .fallback = "false", FIELD(Receiver, moves),
-         .help = "If true, the receiver is also notified when a service has moved to another "
-                 "node."),
+         .help = "If true, the receiver is also notified when a service has moved to another node, "
+                 "automatically or by request."),
     BOOL("receivers.*.pager", .fallback = "false", FIELD(Receiver, pager),
          .help = "If true, a webhook or command also gets acknowledgements, a new incident when a "
-                 "problem becomes worse, and a recovery for each incident. The template "
+                 "problem becomes worse, and a recovery for each incident. Set it for a program "
+                 "that alerts only for an incident that is not open yet. The template "
                  "\"pagerduty\" implies it."),
     DURATION("receivers.*.repeat", 0, 7 * DAY,
              .help = "Interval of reminders while a problem lasts. 0s: none. The default is 4h, "
                      "but 1m for an Alertmanager, because it forgets alerts that are not "
                      "repeated."),
     ARRAY("receivers.*.hours", HOURS, HOURS_MAX, .fallback = "[]",
-          .help = "Hours in which notifications are sent, such as \"mon-fri 08:00-18:00\", in "
-                  "the time zone of the controllers; others wait until then. []: always."),
-    ARRAY("receivers.*.select", SELECTOR, SELECTORS_MAX, .fallback = "[]",
-          .help = "Selectors for the labels of services and nodes that this receiver is notified "
-                  "about. []: all."),
+          .help =
+              "Hours in which notifications are sent, in the time zone of the controllers. "
+              "Problems that still exist when these hours begin are reported then. []: always."),
+    ARRAY(
+        "receivers.*.select", SELECTOR, SELECTORS_MAX, .fallback = "[]",
+        .help =
+            "Selectors for the labels of services and nodes that this receiver is notified about. "
+            "[]: all. Problems of Ephor itself go to all receivers. But while a receiver with the "
+            "selector \"ephor=itself\" can be notified, other receivers with selectors get only "
+            "those of them that are critical, stop their checks, or concern their objects."),
     END,
 };

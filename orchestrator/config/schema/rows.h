@@ -1,5 +1,7 @@
-/* A new setting is a row, an entry in ephor.conf(5), which a test compares with it, and a run of
- * "make update-reference". The settings of a group follow it directly. */
+/* A new setting is a row and a run of "make update-reference". The settings of a group follow it
+ * directly. The help of a row is its entry in the manual: a newline separates paragraphs, and a
+ * name such as "checks.md" becomes a link. The values, limits and default are added from the row.
+ */
 #ifndef CONFIG_SCHEMA_ROWS_H
 #define CONFIG_SCHEMA_ROWS_H
 

@@ -1,5 +1,5 @@
-/* Every setting is one row of a table (rows.h). The validator, the defaults, the dump, ephord
- * --print-schema and the test of ephor.conf(5) all read these rows. */
+/* Every setting is one row of a table (rows.h). The validator, the defaults, the dump and ephord
+ * --print-schema, from which the reference of settings is generated, all read these rows. */
 #ifndef CONFIG_SCHEMA_SCHEMA_H
 #define CONFIG_SCHEMA_SCHEMA_H
 

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Prints doc/settings.md from the schema of ./ephord. "make update-reference" runs it in the build directory."""
+"""Prints doc/settings.md from the schema of ./ephord. "make update-reference" runs it in the build directory.
+
+doc/generate/read_settings.awk parses the page, so keep its format and that script in step."""
 import pathlib
 import re
 import subprocess
@@ -11,38 +13,38 @@ RESOLVED = ("version", "include", "plugins", "defaults", "templates")
 # The page has the folders of the packages, whatever the prefix of this build is.
 FOLDERS = {"ssh.key": "/etc/ephor", "local.state_dir": "/var/lib", "local.modules_dir": "/usr/lib/ephor"}
 SCOPES = {
-    "replicated": "Part of the policy. Run `ephorctl config apply` on one controller, and all use the new value.",
-    "local": "Each controller uses the value in its own file. Change it on each, and "
-             "[reload or restart](operations.md#change-the-configuration).",
-    "resolved": "Used while the file is read. The policy contains the result, such as the full path of a plugin, "
-                "which must therefore be the same on all controllers.",
+    "replicated": "Replicated settings are part of the policy. `ephorctl config diff` shows what your files would "
+                  "change. Run `ephorctl config apply` or reload on one controller, and all switch to the new policy "
+                  "at the same time. Where such a setting names a program or a file with a secret, only the path is "
+                  "shared.",
+    "local": "Local settings apply only to the controller that reads the file. Change them on each, and "
+             "[reload or restart](operations.md#change-the-configuration). Their usual place is `ephor.local.conf` "
+             "next to the main file, but any other file may have them, too.",
+    "resolved": "Resolved settings are used while the file is read. The policy contains the result, such as the full "
+                "path of a plugin, which must therefore be the same on all controllers.",
 }
 INTRODUCTION = """\
 <!-- "make update-reference" generates this page from the schema. Do not edit it. -->
 # Settings
 
 This page lists every setting of `/etc/ephor/ephor.conf`, with its values and its default. ephor.conf(5) explains the
-syntax, and how settings work together. Before you rely on a `tls_ca`, see
+syntax and the macros, and [Concepts](concepts.md) defines the terms. Before you rely on a `tls_ca`, see
 [which CAs stay trusted](../SECURITY.md#connections-to-other-systems).
+
+## Names of settings
 
 In the name of a setting, a dot separates nested groups, `*` stands for a name that you choose, and `[]` for each
 element of a list. This sets `nodes.*.address` for the node `web1`:
 
     nodes : { web1 : { address = "10.0.0.11"; }; };
 
-## Replicated and local settings
-
-Each *controller*, a machine that runs `ephord`, has its own files. The *policy* is the part of the configuration that
-the controllers share. Where a replicated setting names a program or a file with a secret, only the path is shared.
-
-| scope | settings | meaning |
-| --- | --- | --- |"""
+## Replicated and local settings"""
 
 
 class Setting(NamedTuple):
     name: str
     values: str
-    meaning: str
+    paragraphs: list[str]
 
     @property
     def group(self) -> str:
@@ -55,8 +57,8 @@ def read_settings() -> list[Setting]:
                for name, folder in FOLDERS.items()}
     longest_first = "|".join(map(re.escape, sorted(folders, key=len, reverse=True)))
     text = re.sub(f'(default (?:\\[ )?")({longest_first})/', lambda found: f"{found[1]}{folders[found[2]]}/", text)
-    lines = [line.strip() for line in text.splitlines()]
-    return [Setting(*lines[first:first + 3]) for first in range(0, len(lines), 3)]
+    entries = [entry.rstrip().split("\n    ") for entry in re.split(r"\n(?=\S)", text)]
+    return [Setting(name, values, paragraphs) for name, values, *paragraphs in entries]
 
 
 def find_scopes(settings: list[Setting]) -> dict[str, str]:
@@ -76,15 +78,18 @@ def find_scopes(settings: list[Setting]) -> dict[str, str]:
     return scopes
 
 
-def escape(text: str) -> str:
-    return re.sub(r"([\\|*<$`])", r"\\\1", text)
+def to_markdown(text: str) -> str:
+    escaped = re.sub(r"([\\*<$`])", r"\\\1", text)
+    return re.sub(r"[a-z-]+\.md\b", r"[\g<0>](\g<0>)", escaped)
 
 
 def print_group(group: str, settings: list[Setting]) -> None:
-    print(f"\n## {group}\n\n| setting | values | meaning |\n| --- | --- | --- |")
+    print(f"\n## {group}")
     for setting in settings:
-        values = setting.values.replace('" or "', '", "').replace("for checks of type", "for type")
-        print(f"| `{setting.name}` | {escape(values)} | {escape(setting.meaning)} |")
+        values = re.sub("for (checks|sources) of type", "for type", setting.values.replace('" or "', '", "'))
+        print(f"\n- `{setting.name}`: {to_markdown(values)}")
+        for paragraph in setting.paragraphs:
+            print(f"\n  {to_markdown(paragraph)}")
 
 
 def main() -> None:
@@ -93,8 +98,8 @@ def main() -> None:
     print(INTRODUCTION)
     for scope, meaning in SCOPES.items():
         links = [f"[`{name}`](#{name.split('.')[0]})" for name in scopes if scopes[name] == scope]
-        print(f"| {scope} | {', '.join(links)} | {meaning} |")
-    print("\nThe settings in `nodes.*.ssh` have the same scopes as those in `ssh`.")
+        print(f"\n{meaning}\nThese settings are {scope}: {', '.join(links)}.")
+    print("\nA setting in `nodes.*.ssh` is replicated or local like the same one in `ssh`.")
     for group in dict.fromkeys(setting.group for setting in settings):
         print_group(group, [setting for setting in settings if setting.group == group])
 

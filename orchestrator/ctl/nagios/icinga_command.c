@@ -204,7 +204,7 @@ static bool define_place(const struct check *c, const char *line)
         nagios_set_literal(c->nagios, c->definition, "via_ssh", "1");
         nagios_note(c->nagios, at,
                     "checks of agents run over SSH (via = \"ssh\"); set up the "
-                    "login to their nodes, see 'SSH access to nodes' in ephor.conf(5)");
+                    "login to their nodes, see 'ssh' in ephor.conf(5)");
     } else if (is_pinned && !is_master) {
         return report_missing(c, "has another machine as its command_endpoint; add it to that "
                                  "node by hand, with via = \"ssh\"");

@@ -147,9 +147,9 @@ static bool can_log_in(struct context *c)
 {
     if (c->routes->access.people.has_oidc)
         return access_takes_tickets(c->routes, c->request, c->handler);
-    context_refuse(
-        c->routes, c->request, c->handler, 404, "not_found",
-        "logins need login.oidc and a usable login.key_file: see LOGINS in ephor.conf(5)");
+    context_refuse(c->routes, c->request, c->handler, 404, "not_found",
+                   "logins need login.oidc and a usable login.key_file: see logins.md in Ephor's "
+                   "documentation");
     return false;
 }
 

@@ -32,9 +32,9 @@ bool page_has_forms(struct page *p, const char *command)
     if (p->view->feed->has_tokens)
         return true;
     page_paragraph(p, "answer");
-    put(p,
-        "This page can change nothing until a token exists: see TOKENS AND TLS in ephor.conf(5). "
-        "On a controller, run:");
+    put(p, "This page can change nothing until a token exists: see logins.md in Ephor's "
+           "documentation. "
+           "On a controller, run:");
     put_text(p, " ");
     put_code(p, command);
     page_paragraph_end(p);

@@ -236,7 +236,7 @@ static int take_line(struct piece piece, const char *node, struct passive_line *
     else
         err = err_set(e, ERR_INVALID,
                       "unknown format: separate node, check, state and output by tabs, or see "
-                      "PASSIVE CHECKS in ephor.conf(5)");
+                      "checks.md in Ephor's documentation");
     if (err == ERR_OK && line->node[0] == '\0')
         err = err_set(e, ERR_INVALID, "it does not name the node: add ?node=NAME");
     if (err == ERR_OK && line->name[0] == '\0')
