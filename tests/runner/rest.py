@@ -51,7 +51,9 @@ def list_past(build: str) -> list[Job]:
 def list_guides(build: str) -> list[Job]:
     """They use the packages and the image of the system test, which every share includes."""
     seconds = {"tutorial_failover": 60, "tutorial_monitoring": 120, "ansible_pair": 180, "ansible_three": 150,
-               "nagios_cutover": 30, "tutorial_postgres": 90, "postgres_unit": 40, "first_day": 330, "three_sites": 60}
+               "nagios_cutover": 30, "tutorial_postgres": 90, "postgres_unit": 40, "first_day": 330, "three_sites": 60,
+               "recipe_url": 60, "recipe_certificate": 60, "recipe_plugin": 60, "recipe_restart": 35,
+               "recipe_haproxy": 35, "recipe_two_addresses": 55, "recipe_storage": 35}
     return [Job(name, [sys.executable, os.path.join(TESTS, "system", "run.py"), "--build", build, "--guide", name],
                 seconds[name], limit=2400, alone=True) for name in seconds]
 

@@ -23,6 +23,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lab"))
 import administration  # noqa: E402,F401
 import ansible_role  # noqa: E402
+import cookbook  # noqa: E402
 import endurance  # noqa: E402
 import first_day  # noqa: E402
 import group_steps  # noqa: E402,F401
@@ -43,7 +44,7 @@ PACKAGED = ("actions", "checks", "debian", "etc", "orchestrator", "packaging")
 GUIDES = {"nagios_cutover": nagios_cutover.follow, "postgres_unit": postgres_unit.follow,
           "tutorial_failover": tutorial.failover, "tutorial_monitoring": tutorial.monitoring,
           "tutorial_postgres": tutorial.postgres, "first_day": first_day.follow, "three_sites": first_day.three_sites,
-          "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three}
+          "ansible_pair": ansible_role.pair, "ansible_three": ansible_role.three, **cookbook.GUIDES}
 
 
 def plan_of(args):
@@ -220,7 +221,7 @@ def parse(words):
                         f"are {', '.join(steps.STEPS)}")
     parser.add_argument("--traits", metavar="WORDS", help="of the installation: "
                         f"{', '.join((*TRAITS, *PAIRS, *METHODS))}; a seed chooses them otherwise")
-    parser.add_argument("--guide", choices=GUIDES, help="follow a tutorial or run the Ansible role instead of a plan")
+    parser.add_argument("--guide", choices=GUIDES, help="follow a tutorial or a recipe, or run the Ansible role")
     parser.add_argument("--packages", type=os.path.abspath, default=f"{TOP}/build/deb", metavar="DIR",
                         help="test these instead of building packages of this checkout")
     parser.add_argument("--start-with", type=os.path.abspath, metavar="DIR",
