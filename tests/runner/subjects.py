@@ -60,7 +60,7 @@ SUBJECTS = {
     "proxies": Subject("doc/logins status/pages/ status/map/ status/access status/hosts ctl/server", "reverse_proxies"),
     "packages": Subject("debian/ packaging/ configure.ac Makefile.am *.mk quickstart etc/lab/",
                         "distcheck lab/endings bench-situations"),
-    "pair": Subject("consensus/lineage core/*/data core/rules/parting machine/histories "
+    "pair": Subject("consensus/lineage core/*/data core/rules/parting machine/log_forks "
                     "quorum/pair/ quorum/members/votes quorum/connectivity checker/link_probe actor/fence",
                     "lab/pair* lab/links* *_pair *_pair_*"),
     "past": Subject("core/ machine/", "past/*"),

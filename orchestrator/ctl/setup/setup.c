@@ -339,7 +339,7 @@ static void print_next_steps(const struct ctl *ctl, const struct conf *conf)
         printf("  test a receiver:   ephorctl notify test %s\n", policy->receivers[0]->name);
     else if (policy->n_checks > 0 || policy->n_services > 0)
         printf("  get notifications: add receivers to %s (man ephor.conf)\n", ctl->config);
-    puts("  more recipes:      operations.md in Ephor's documentation");
+    puts("  more recipes:      recipes.md in Ephor's documentation");
 }
 
 /* Returns true if ephord runs, with the controllers and the tie-breaker of the plan. */
