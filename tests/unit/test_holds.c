@@ -531,11 +531,11 @@ TEST(test_an_address_is_announced_again_when_a_node_returns_that_had_it)
     lease_sender_beat(&node);
     hear_held("10.0.0.1@eth0");
     ck_assert_int_eq(announce_times(4), 0);
-    announce_returned(&other);
+    announce_returned(&other, false);
     ck_assert_int_eq(pending.announced, 4);
     text_copy(pending.node, sizeof(pending.node), "n2"); /* it moved there */
     actor.orders_version++;
-    announce_returned(&node);
+    announce_returned(&node, false);
     ck_assert_int_eq(pending.announced, 0);
     close_lease();
 }
