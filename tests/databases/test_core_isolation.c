@@ -322,6 +322,8 @@ TEST(test_a_pause_suspends_the_lease)
 {
     begin_leased(0, PRIMARY, RESULT_DONE);
     bench_ask(&b, VERB_PAUSE, "", "");
+    ck_assert(!core_vip(b.core, 0)->role.dismisses); /* The node may have died unnoticed. */
+    bench_done(&b, ORDER_ARM, "n1");
     ck_assert(core_vip(b.core, 0)->role.dismisses);
     bench_done(&b, ORDER_RELEASE, "n1");
     ck_assert_uint_eq(bench_orders(&b).count, 0);
