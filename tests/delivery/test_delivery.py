@@ -438,6 +438,7 @@ def test_templates_of_ones_own():
                            ('{"a": {{title}}}', "the result is not valid JSON"),
                            ('{"a":\n\n "{{#items}}"}', "line 3: '{{/items}}' is missing"),
                            ('{{#recovery}}{{nix}}{{/recovery}}{}', "there is no 'nix'"),
+                           ('{{qqqqqqqq}}', "there is no 'qqqqqqqq'; see notifications.md in Ephor's documentation"),
                            ('{{/items}}', "has no matching start"),
                            ('{{title', "'{{' without '}}'"),
                            ('"{{title|short}}"', "neither '|escape' nor a number"),
@@ -482,7 +483,8 @@ def test_command_fails():
     fails("took longer than 300ms", True, type="command", timeout="300",
           command=["/bin/sh", "-c", "sleep 600 & sleep 600"])  # Either one would outlast the deadline of run().
     fails("", True, type="command", command=["/nowhere/notify"])
-    claim("there is no $HOSTNAM$" in run("--check-command", "/bin/true", "$HOSTNAM$")[0], "macro")
+    claim("there is no $HOSTNAM$ for messages; see notifications.md in Ephor's documentation" in
+          run("--check-command", "/bin/true", "$HOSTNAM$")[0], "macro")
     claim("the first word must be an absolute path" in run("--check-command", "notify", "$HOSTNAME$")[0], "path")
     claim(run("--check-command", "/bin/true", "$HOSTNAME$")[0].startswith("0"), "a good one")
 

@@ -215,7 +215,9 @@ int nagios_expand(const Ephor__Receiver *receiver, const struct notice *notice, 
             buf_text(out, "$");
         else if (nagios_macro(receiver, notice, name, out) != ERR_OK)
             return err_set(e, ERR_INVALID,
-                           "there is no $%s$ for messages; doc/notifications.md lists all", name);
+                           "there is no $%s$ for messages; see notifications.md in Ephor's "
+                           "documentation",
+                           name);
         word = end + 1;
     }
     return out->failed ? err_set(e, ERR_LIMIT, "the command becomes too long") : ERR_OK;

@@ -69,7 +69,7 @@ static int fail_name(const struct fill *f, const char *at, const char *name)
 {
     const char *near = nearest(name);
     return fail(f, at, "there is no '%s'%s%s%s", name, near != NULL ? "; is '" : "",
-                near != NULL ? near : "; doc/notifications.md lists all names",
+                near != NULL ? near : "; see notifications.md in Ephor's documentation",
                 near != NULL ? "' meant?" : "");
 }
 
