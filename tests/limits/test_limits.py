@@ -17,6 +17,7 @@ import threading
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+import all_nodes  # noqa: E402
 import needs  # noqa: E402
 from harness import TOP, claim, free_port, run_cases, wait_for, wait_for_text  # noqa: E402
 from installation import LARGE_S, Site, address, expect, form_cluster, nodes, passive, repeat  # noqa: E402
@@ -291,6 +292,9 @@ def discovered_nodes(site, limit):
     conf = site.configure(source(site, limit + 1))
     said = site.ctl("discover", "--dry-run", "--config", conf, "-o", "csv", status=1)
     claim(said.count("discover.w.max_nodes") == 1, said[-300:])
+
+
+row("nodes of the configuration and of all sources together")(all_nodes.exceed)
 
 
 @row("labels of a discovered node")
