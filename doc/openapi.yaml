@@ -485,7 +485,7 @@ paths:
     post:
       tags: [act]
       summary: Submit results of passive checks
-      description: The content of http.passive_secret_file is also accepted as the token. A sender that repeats requests adds ?retries=1, and gets 503 while a checker starts. Beyond 1024 results the status is 413, and the error names the first line that was not taken. See ephor.conf(5), PASSIVE CHECKS.
+      description: The content of http.passive_secret_file is also accepted as the token. A sender that repeats requests adds ?retries=1, and gets 503 while a checker starts. Beyond 1024 results the status is 413, and the error names the first line that was not taken. See checks.md in Ephor's documentation.
       security: *needed
       requestBody: {required: true, content: {text/plain: {schema: {type: string}}, application/json: {schema: {type: object}}}}
       responses:
@@ -716,7 +716,7 @@ components:
   securitySchemes:
     token: {type: http, scheme: bearer, description: 'See ephorctl(8), token new'}
     password: {type: http, scheme: basic, description: 'A token as the password of any user; only for reading and for /act'}
-    session: {type: apiKey, in: cookie, name: __Host-ephor_session, description: 'Set by /login/callback; the name has a suffix if http.url has a path. See LOGINS in ephor.conf(5)'}
+    session: {type: apiKey, in: cookie, name: __Host-ephor_session, description: 'Set by /login/callback; the name has a suffix if http.url has a path. See logins.md in Ephor''s documentation'}
     plain_session: {type: apiKey, in: cookie, name: ephor_session, description: The same if http.url is not https}
     proxy_secret: {type: apiKey, in: header, name: X-Ephor-Proxy-Secret, description: 'The content of login.proxy.secret_file, which may also be sent as a Basic password'}
     proxy_user: {type: apiKey, in: header, name: X-Forwarded-User, description: 'The person whom the proxy has authenticated. The role follows from X-Forwarded-Groups; login.proxy can name other headers'}
