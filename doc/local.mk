@@ -36,6 +36,7 @@ uninstall-hook:
 	for file in $$(cd '$(srcdir)' && echo $(DOCUMENTS)); do rm -f '$(DESTDIR)$(docdir)'/"$${file#doc/}"; done
 
 TESTS += tests/docs/test_settings_page.py
+FAST_TESTS += tests/docs/test_references.py
 
 # All examples of README.md and this folder, tried.
 TESTS += tests/docs/test_examples.py
