@@ -1,7 +1,7 @@
 """No single file or source may have as many nodes as a policy, so two sources exceed that limit together."""
 import json
 
-from installation import Site, address, nodes
+from limits.installation import Site, address, nodes
 
 
 def write_source(site: Site, name: str, count: int) -> str:
