@@ -285,9 +285,12 @@ struct progress *replication_answered(struct raft *raft, const struct raft_messa
         return NULL;
     struct progress *p = &raft->progress[i];
     int64_t since_ms = raft_fresh_since(raft, raft->now_ms);
-    /* Unlike a follower's gap, this one includes a round trip, which is no sign of losses. */
+    /* Unlike a follower's gap, this one includes a round trip. That is no sign of losses, but a
+     * very long one needs more patience, too. */
+    int64_t most_ms = raft->params.election_ms / 4;
+    int64_t usual_ms = raft->round_trip_ms < most_ms ? raft->round_trip_ms : most_ms;
     if (since_ms >= raft->elected_ms)
-        election_note_gap(raft, raft->now_ms - since_ms - raft->params.election_ms / 4);
+        election_note_gap(raft, raft->now_ms - since_ms - usual_ms);
     if (m->sent_ms > p->answered_ms && m->sent_ms <= raft->now_ms)
         p->answered_ms = m->sent_ms;
     int64_t confirmed_ms = raft_fresh_since(raft, raft->now_ms);
