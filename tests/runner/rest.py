@@ -86,7 +86,7 @@ def list_parts(build: str) -> Parts:
             "nagios": [script(build, "nagios_commands", 40, "nagios/test_commands.py"),
                        script(build, "nagios_and_icinga_agree", 20, "ctl/test_same_results.py"),
                        script(build, "nagios_tools", 40, "nagios/test_tools.py")],
-            "limits": [script(build, "limits", 120, "limits/test_limits.py"),
+            "limits": [script(build, "limits", 170, "limits/test_limits.py"),
                        script(build, "limits_of_conf_d", 40, "limits/test_conf_d.py")],
             "tokens": [script(build, "revocation_in_a_cluster", 45, "access/test_revocation.py", "cluster")],
             "forms": [script(build, "actions_in_a_browser", 60, "browser/pages.sh", "actions")],

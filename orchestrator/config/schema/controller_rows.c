@@ -57,8 +57,7 @@ const struct conf_row conf_controller_rows[] = {
               "when most nodes stop responding. It trusts them again once two other nodes have "
               "kept passing a network check for twice its interval and retries. One node is enough "
               "if an SSH login has shown that it is not the controller's own machine. An SSH "
-              "session to such a node that lasts for another 30 seconds is also enough, unless the "
-              "node is only monitored."),
+              "session to such a node that lasts for another 30 seconds is also enough."),
     INT("local.checkers", 0, 8, .fallback = "0",
         .help = "Number of checker processes. 0: one for each processor, at most 8."),
     INT("local.checks_running_max", 0, 1000, .fallback = "0",
