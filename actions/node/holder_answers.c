@@ -54,3 +54,16 @@ void holder_say_held(struct holder *holder)
     }
     holder->emit(holder->data, "\n");
 }
+
+void holder_say_forbidden(struct holder *holder, const struct lease *lease)
+{
+    char why[LINE_SIZE];
+    int size = (int)strcspn(lease->word, "@");
+    if (holder->gate_problem[0] != '\0')
+        text_format(why, sizeof(why), "this node's /etc/ephor-gate.conf %s", holder->gate_problem);
+    else
+        text_format(why, sizeof(why),
+                    "this node's /etc/ephor-gate.conf has no line: address %.*s %s", size,
+                    lease->word, lease->address.device);
+    holder_say_about(holder, "forbidden", lease, why);
+}

@@ -103,19 +103,6 @@ static void report_foreign(struct holder *holder, struct lease *lease)
     holder_say_about(holder, "foreign", lease, "");
 }
 
-static void report_forbidden(struct holder *holder, const struct lease *lease)
-{
-    char why[LINE_SIZE];
-    int size = (int)strcspn(lease->word, "@");
-    if (holder->gate_problem[0] != '\0')
-        text_format(why, sizeof(why), "this node's /etc/ephor-gate.conf %s", holder->gate_problem);
-    else
-        text_format(why, sizeof(why),
-                    "this node's /etc/ephor-gate.conf has no line: address %.*s %s", size,
-                    lease->word, lease->address.device);
-    holder_say_about(holder, "forbidden", lease, why);
-}
-
 /* Partners are asked once the next line is half a period late. */
 static void plan_asking(struct holder *holder)
 {
@@ -164,7 +151,7 @@ static enum holder_need answer(struct holder *holder)
         if (lease->kind == LEASE_UNNAMED)
             continue;
         if (lease->is_forbidden && lease->kind != LEASE_LEAVING)
-            report_forbidden(holder, lease);
+            holder_say_forbidden(holder, lease);
         else if (lease->is_foreign && !lease->is_here && lease->cutover.task != TASK_TAKE)
             report_foreign(holder, lease);
         else if (has_left_unshut(holder, lease))

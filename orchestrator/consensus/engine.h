@@ -164,7 +164,7 @@ struct engine_status {
     uint64_t own_term;     /* see raft_own_term */
     int64_t contact_ms;    /* see raft_contact_ms; 0: there is no leader */
     int64_t proven_ms;     /* see raft_proven_ms; 0: there is no proof */
-    int64_t round_trip_ms; /* see raft_round_trip_ms */
+    bool is_distant;       /* see raft_is_distant */
     int64_t heard_ms;      /* see raft_heard_ms */
     uint64_t rival_term;   /* the last one in the log of another history that wins over this one */
     uint32_t rival_weight; /* of another history that this generation has met; see lineage.h */

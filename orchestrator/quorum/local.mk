@@ -64,7 +64,7 @@ libquorum_a_SOURCES = \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/peers/message_permissions.h \
 	orchestrator/quorum/peers/passive.c orchestrator/quorum/peers/passive.h \
 	orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/peers.h \
-	orchestrator/quorum/peers/peers_feeds.c \
+	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_lead.c \
 	orchestrator/quorum/peers/peers_orders.c \
 	orchestrator/quorum/peers/relay.c orchestrator/quorum/peers/relay.h \
 	orchestrator/quorum/peers/replies.c orchestrator/quorum/peers/replies.h \

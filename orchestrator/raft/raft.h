@@ -295,9 +295,9 @@ uint64_t raft_membership_index(const struct raft *raft);
  * answered in this term. The invariant LEADER-FRESH rests on it. */
 int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms);
 
-/* Returns how long a quorum has recently needed at least to answer this server as its leader. It
- * rises slowly, so that a few late answers do not count. */
-int64_t raft_round_trip_ms(const struct raft *raft);
+/* Has a quorum recently needed a round trip longer than that of a LAN for each answer to this
+ * server as its leader? */
+bool raft_is_distant(const struct raft *raft);
 
 /* Returns the current term if this server leads, or has durably voted for itself and has its whole
  * log on disk; otherwise 0. With two voters, the other one then cannot lead or commit. */

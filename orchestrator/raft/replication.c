@@ -278,6 +278,15 @@ int64_t raft_fresh_since(const struct raft *raft, int64_t now_ms)
     return membership_quorum_answered(raft, now_ms);
 }
 
+/* An answer that was repeated after a loss says nothing about the distance. */
+static void note_round_trip(struct raft *raft, int64_t trip_ms)
+{
+    if (trip_ms <= raft->round_trip_ms)
+        raft->round_trip_ms = trip_ms;
+    else if (trip_ms <= raft->params.election_ms / 2)
+        raft->round_trip_ms++;
+}
+
 struct progress *replication_answered(struct raft *raft, const struct raft_message *m)
 {
     uint32_t i = membership_find(&raft->config.membership, m->from);
@@ -285,25 +294,22 @@ struct progress *replication_answered(struct raft *raft, const struct raft_messa
         return NULL;
     struct progress *p = &raft->progress[i];
     int64_t since_ms = raft_fresh_since(raft, raft->now_ms);
-    /* Unlike a follower's gap, this one includes a round trip. That is no sign of losses, but a
-     * very long one needs more patience, too. */
-    int64_t most_ms = raft->params.election_ms / 4;
-    int64_t usual_ms = raft->round_trip_ms < most_ms ? raft->round_trip_ms : most_ms;
+    /* Unlike a follower's gap, this one includes a round trip, which is no sign of losses. */
+    int64_t usual_ms = raft_is_distant(raft) ? raft->params.election_ms / 4 : 0;
     if (since_ms >= raft->elected_ms)
         election_note_gap(raft, raft->now_ms - since_ms - usual_ms);
     if (m->sent_ms > p->answered_ms && m->sent_ms <= raft->now_ms)
         p->answered_ms = m->sent_ms;
     int64_t confirmed_ms = raft_fresh_since(raft, raft->now_ms);
     if (confirmed_ms > since_ms && confirmed_ms >= raft->elected_ms)
-        raft->round_trip_ms = raft->now_ms - confirmed_ms <= raft->round_trip_ms
-                                  ? raft->now_ms - confirmed_ms
-                                  : raft->round_trip_ms + 1;
+        note_round_trip(raft, raft->now_ms - confirmed_ms);
     return p;
 }
 
-int64_t raft_round_trip_ms(const struct raft *raft)
+bool raft_is_distant(const struct raft *raft)
 {
-    return raft->round_trip_ms;
+    enum { DISTANT_MS = 10 };
+    return raft->round_trip_ms >= DISTANT_MS;
 }
 
 /* The follower's log ends its part of the story at (index, index_term): go back to the last own

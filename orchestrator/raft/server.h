@@ -76,7 +76,7 @@ struct raft {
     uint64_t received_term; /* of the leader that it heard last; 0: none since it started */
     uint32_t late_count;    /* how often a living leader or its quorum was late recently */
     int64_t late_ms;        /* the last time that this changed */
-    int64_t round_trip_ms;  /* see raft_round_trip_ms */
+    int64_t round_trip_ms;  /* to the quorum; it falls at once, and rises slowly */
     uint64_t votes;         /* bit i: of members[i], for PRECANDIDATE and CANDIDATE */
     bool is_transfer;       /* CANDIDATE: on behalf of the leader */
 

@@ -53,7 +53,8 @@ WHOLE_PRODUCT = \
 	orchestrator/actor/member_warnings.c orchestrator/actor/node_repairs.c \
 	orchestrator/actor/readiness.c orchestrator/actor/probes.c orchestrator/actor/verify.c orchestrator/actor/roll_commands.c \
 	orchestrator/quorum/peers/message_permissions.c orchestrator/quorum/clock_health.c orchestrator/quorum/policy/new_features.c orchestrator/quorum/policy/policy_proposals.c orchestrator/quorum/peers/peers.c orchestrator/quorum/peers/replies.c \
-	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \
+	orchestrator/quorum/peers/peers_feeds.c orchestrator/quorum/peers/peers_lead.c \
+	orchestrator/quorum/peers/peers_orders.c orchestrator/quorum/policy/forwarded_policy.c \
 	orchestrator/quorum/leader_change.c orchestrator/quorum/connectivity_report.c \
 	orchestrator/quorum/pair/gateway_rule.c orchestrator/quorum/pair/pair.c orchestrator/quorum/pair/pair_gateway.c \
 	orchestrator/quorum/pair/abandon.c orchestrator/quorum/pair/history_facts.c orchestrator/consensus/lineage.c \

@@ -69,7 +69,7 @@ void raft_engine_status(const void *self, struct engine_status *status)
                                      .contact_ms = contact_ms > 0 ? contact_ms : 0,
                                      .proven_ms = proven_ms > 0 ? proven_ms : 0,
                                      .heard_ms = raft_heard_ms(engine->raft),
-                                     .round_trip_ms = raft_round_trip_ms(engine->raft),
+                                     .is_distant = raft_is_distant(engine->raft),
                                      .rival_term = engine->rivalry.rival_term,
                                      .rival_weight = rival_weight,
                                      .commit_index = raft_engine_commit_index(engine),
