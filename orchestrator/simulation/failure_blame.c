@@ -22,12 +22,30 @@ static void blame(struct failure_outcome *o, enum rule rule, enum failure_settin
     text_copy(o->reason, sizeof(o->reason), reason);
 }
 
+/* A follower cannot run where its head has failed. */
+static bool is_lost(const struct failure_world *w, int32_t member)
+{
+    const struct core *core = w->simulation.core;
+    const struct member *m = core_member(core, member);
+    int32_t head = dependency_member_on(core, dependency_head(core, m->service), m->node);
+    return failure_world_is_hit(w, member) || (head != NONE && failure_world_is_hit(w, head));
+}
+
 static uint32_t count_survivors(const struct failure_world *w, const struct service *s)
 {
     uint32_t count = 0;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        count += !failure_world_is_hit(w, i);
+        count += !is_lost(w, i);
     return count;
+}
+
+/* A start that fails is a further failure. */
+static bool has_several_failures(const struct failure_world *w, int32_t service)
+{
+    int32_t head = dependency_head(w->simulation.core, service);
+    bool has_failed_start = w->outcomes[service].track.unstartable != NONE ||
+                            w->outcomes[head].track.unstartable != NONE;
+    return w->happened + has_failed_start > 1;
 }
 
 /* ---------------------------------------------------------------- rule 5: why not that member? */
@@ -92,8 +110,7 @@ static bool blame_survivor(const struct failure_world *w, const struct service *
 {
     const struct core *core = w->simulation.core;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
-        enum failure_setting setting =
-            failure_world_is_hit(w, i) ? BLAME_NONE : obstacle_of(core, i);
+        enum failure_setting setting = is_lost(w, i) ? BLAME_NONE : obstacle_of(core, i);
         const struct member *m = core_member(core, i);
         char why[TEXT_SIZE];
         if (setting == BLAME_NONE || (i == s->active && setting == BLAME_STANDBY))
@@ -242,7 +259,7 @@ static bool blame_standbys(const struct failure_world *w, int32_t service, uint3
     text_format(o->reason, sizeof(o->reason),
                 _("commits hang, because too few standbys are left to confirm them (%u needed)"),
                 needed);
-    o->is_unavoidable = survivors <= needed && w->happened + (o->track.unstartable != NONE) > 1;
+    o->is_unavoidable = survivors <= needed && has_several_failures(w, service);
     return true;
 }
 
@@ -291,8 +308,8 @@ void failure_blame(const struct failure_world *w, int32_t service, struct failur
                              : _("fewer than active_min members are left"));
         /* Several members that one failure takes are a matter of the configuration, but a service
          * may be meant for one site. */
-        o->is_unavoidable = s->member_count == 1 || w->unreached_sites != 0 ||
-                            w->happened + (o->track.unstartable != NONE) > 1;
+        o->is_unavoidable =
+            s->member_count == 1 || w->unreached_sites != 0 || has_several_failures(w, service);
     } else if (s->is_observed) {
         blame_mode(w, s, o);
     } else if (w->quorum_lost_by > 0) {

@@ -175,6 +175,21 @@ static bool inherit_outage(const struct failure_world *w, int32_t service)
     return o->is_unavoidable || was_down != (o->result == OUTCOME_DOWN);
 }
 
+/* A head moves with each attempt to start a follower, so both have the same cause. */
+static void explain_by_follower(const struct failure_world *w, int32_t head)
+{
+    const struct core *core = w->simulation.core;
+    struct failure_outcome *o = &w->outcomes[head];
+    for (int32_t i = NONE; (i = dependency_next_follower(core, head, i)) != NONE;) {
+        if (o->result != OUTCOME_REPEATED || w->outcomes[i].result != OUTCOME_DOWN)
+            continue;
+        o->setting = w->outcomes[i].setting;
+        o->is_unavoidable = w->outcomes[i].is_unavoidable;
+        text_format(o->reason, sizeof(o->reason), _("it moves with each attempt to start %s"),
+                    service_name(core_service(core, i)));
+    }
+}
+
 struct failure_summary failure_play(struct core *copy, const struct failure_scenario *scenario,
                                     struct effects *scratch, struct failure_outcome *outcomes)
 {
@@ -190,5 +205,7 @@ struct failure_summary failure_play(struct core *copy, const struct failure_scen
         for (int32_t i = 0; i < core_service_count(copy); i++)
             is_spreading |= inherit_outage(&world, i);
     }
+    for (int32_t i = 0; i < core_service_count(copy); i++)
+        explain_by_follower(&world, i);
     return (struct failure_summary){.is_complete = is_complete, .commands = world.commands};
 }

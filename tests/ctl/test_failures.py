@@ -85,6 +85,11 @@ class Failures(unittest.TestCase):
         self.write(service("db", "34") + service("web", "12", REQUIRES))
         self.assertEqual(self.causes(), [])
 
+    def test_a_group_that_has_no_node_left_is_unavoidable(self) -> None:
+        follower = ONCE + 'requires = [ "disk" ]; together = "disk";'
+        self.write(service("disk", "12", ONCE) + service("web", "12", follower), FENCE)
+        self.assertEqual(self.causes(), [])
+
     def test_all_members_behind_one_switch(self) -> None:
         self.write(service("web", "12"), 'parents = [ "sw" ];')
         self.assertEqual(self.causes(), [("services.*.members", 1, ["web"])])
