@@ -139,8 +139,10 @@ json_t *check_trials_of_change(const struct ctl *ctl, const struct conf *conf,
     free(checks);
     json_t *results = check_trials_run(ctl, conf, &trials, CHANGE_LIMIT_MS);
     if (!ctl->is_json && trials.count < changed)
-        printf("Tried %zu of %zu new or changed checks; 'ephorctl checks' will show the others.\n",
-               trials.count, changed);
+        printf("Tried %zu of %zu new or changed checks. %s; 'ephorctl checks' will show them.\n",
+               trials.count, changed,
+               trials.count < runnable ? "The others would take too long"
+                                       : "Only ephord can run the others");
     if (!ctl->is_json && trials.failed > 0)
         puts("A check that FAILS is probably wrong, unless its service is stopped there.");
     return json_pack("{s:I, s:o}", "changed", (json_int_t)changed, "tried", results);
