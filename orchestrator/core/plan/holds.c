@@ -101,6 +101,9 @@ static bool lacks_base(struct wish *w)
     int32_t node = core_member(w->core, w->target)->node;
     for (int32_t i = w->service; i != NONE; i = dependency_next_of_group(w->core, w->service, i)) {
         struct missing missing = order_find_missing_without_group(w->core, i, node, w->d);
+        if (missing.service == NONE ||
+            (i != w->service && dependency_head(w->core, missing.service) == w->service))
+            continue;
         bool is_harmed =
             i == w->service ||
             (core_service(w->core, i)->active != NONE && service_of(w)->active != NONE &&
@@ -113,9 +116,7 @@ static bool lacks_base(struct wish *w)
         }
         /* It would lose this place at once while what it requires has none. */
         missing.is_coming &= !order_find_going_on(w->core, i, node).is_gone;
-        if (missing.service == NONE || missing.is_coming || !is_harmed ||
-            !service_has_stop(core_service(w->core, i)) ||
-            (i != w->service && dependency_head(w->core, missing.service) == w->service))
+        if (missing.is_coming || !is_harmed || !service_has_stop(core_service(w->core, i)))
             continue;
         order_explain_missing(w->core, missing.service, RULE_ORDERED, w->trace, w->d);
         return true;
