@@ -129,7 +129,10 @@ static bool has_holder_just_recovered(const struct core *core, const struct vip 
 
 bool evidence_is_asked(const struct core *core, const struct check *check)
 {
-    if (core->rules < RULES_HEALTH || check_vote(check) != STATE_CRITICAL)
+    /* A monitor loses its result with its node, and would keep its interval after the return. */
+    bool is_lost = core->rules >= RULES_PLANNER && check->runs_on_node && check->is_known &&
+                   check_vote(check) == STATE_UNKNOWN;
+    if (core->rules < RULES_HEALTH || (check_vote(check) != STATE_CRITICAL && !is_lost))
         return false;
     if (check->scope == SCOPE_VIP)
         return has_holder_just_recovered(core, core_vip(core, check->target));

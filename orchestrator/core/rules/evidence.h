@@ -24,7 +24,7 @@ void evidence_note_cure(struct core *core, int32_t member);
 /* Call this for each reported opinion, after the verdicts were updated. */
 void evidence_note_opinion(struct core *core, const struct opinion_change *change);
 
-/* Has the last fact made the failure of this check stale? */
+/* Has the last fact made the failure of this check stale, or given it back its node? */
 bool evidence_is_asked(const struct core *core, const struct check *check);
 
 /* Settles the decision by rule 39 if the failure of this member is stale. */

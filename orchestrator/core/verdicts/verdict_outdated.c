@@ -37,7 +37,8 @@ static void ask_list(const struct core *core, int32_t i, struct effects *effects
 void verdict_ask_stale(const struct core *core, const struct service *s, struct effects *effects)
 {
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
-        if (core_member(core, i)->verdict == STATE_CRITICAL)
+        if (core_member(core, i)->verdict == STATE_CRITICAL ||
+            (core_member(core, i)->verdict == STATE_UNKNOWN && core->rules >= RULES_PLANNER))
             ask_list(core, core_member(core, i)->checks, effects);
     for (int32_t i = s->vips; i != NONE; i = core_vip(core, i)->next)
         ask_list(core, core_vip(core, i)->checks, effects);

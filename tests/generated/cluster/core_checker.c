@@ -4,6 +4,7 @@
 #include "tests/generated/cluster/core_cluster.h"
 
 #include "orchestrator/base/text.h"
+#include "orchestrator/core/verdicts/verdict.h"
 
 #include <string.h>
 
@@ -20,7 +21,7 @@ static struct {
     uint64_t policy_index;
     struct sketched_check {
         int32_t service, node; /* A check of a node has no service. */
-        bool is_monitor, is_of_fence, is_told;
+        bool is_monitor, is_of_fence, is_told, is_asked;
         struct result told, pending;
         int64_t due_ms;
     } checks[CHECKS];
@@ -117,7 +118,7 @@ static int64_t notice_ms(const struct core_cluster *c, int32_t i, struct result 
     int64_t interval_ms =
         check->service == GEN_NONE ? 5000 : c->w->in.services[check->service].interval_ms;
     interval_ms /= interval_ms > 10000 && !check->is_monitor ? 4 : 1;
-    bool is_prompt = !check->is_told || core_is_doubted(c->machine.core, i);
+    bool is_prompt = !check->is_told || check->is_asked || core_is_doubted(c->machine.core, i);
     bool times_out = result.state == STATE_CRITICAL && (result.cause == EPHOR__CAUSE__CAUSE_HUNG ||
                                                         result.cause == EPHOR__CAUSE__CAUSE_SILENT);
     int64_t wait_ms =
@@ -147,6 +148,16 @@ static void report_opinion(struct core_cluster *c, int32_t i)
     core_cluster_take(c, &fact);
 }
 
+/* Known results keep their schedule, which is the harder case for the core. */
+void core_checker_note_effects(const struct core *core, const struct effects *effects)
+{
+    for (uint32_t i = 0; i < effects->touched_count; i++) {
+        int32_t check = (int32_t)effects->touched[i];
+        if (check < core_check_count(core) && checker.checks[check].told.state == STATE_UNKNOWN)
+            checker.checks[check].is_asked |= verdict_is_outdated(core, check);
+    }
+}
+
 static int64_t follow_check(struct core_cluster *c, int32_t i, bool rechecks)
 {
     struct sketched_check *check = &checker.checks[i];
@@ -162,6 +173,7 @@ static int64_t follow_check(struct core_cluster *c, int32_t i, bool rechecks)
         check->due_ms = core_cluster_earlier(check->due_ms, now_ms + notice_ms(c, i, result));
     else if (rechecks && result.state != STATE_OK)
         check->due_ms = core_cluster_earlier(check->due_ms, now_ms + RECHECK_MS);
+    check->is_asked = false;
     if (check->due_ms <= now_ms)
         report_opinion(c, i);
     return check->due_ms;

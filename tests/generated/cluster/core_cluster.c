@@ -58,6 +58,8 @@ static void commit(void *data, Ephor__Fact *fact)
         gen_judge_note_row(c->judge, 0, index, effects_line(&effects, i)->object,
                            effects_line(&effects, i)->text);
     c->has_rechecks |= effects.has_rechecks;
+    if (c->machine.core != NULL)
+        core_checker_note_effects(c->machine.core, &effects);
     if (c->w->seed % TWIN_SEEDS == 0 && c->judge->finding.kind[0] == '\0')
         compare_with_twin(c, fact);
 }

@@ -37,6 +37,7 @@ static inline int64_t core_cluster_earlier(int64_t a_ms, int64_t b_ms)
 
 void core_checker_open(void); /* at each start of the controller */
 int64_t core_checker_work(struct core_cluster *c);
+void core_checker_note_effects(const struct core *core, const struct effects *effects);
 bool core_checker_has_logged_in(const struct core_cluster *c, int32_t node);
 void core_checker_read_positions(struct core_cluster *c, int32_t service, uint64_t order);
 
