@@ -42,7 +42,7 @@
       "closed ports.")                                                                             \
     X(DETACHED, "detached", "ONE-PRIMARY",                                                         \
       "Detaching leaves the old primary running until Ephor reaches its node again.")              \
-    X(SELF_STARTED, "self-started", "ONE-PRIMARY",                                                 \
+    X(SELF_STARTED, "self-started", "ONE-PRIMARY, NEVER-WORSE",                                    \
       "An instance that a node starts by itself runs next to the active one until Ephor has "      \
       "found and stopped it.")                                                                     \
     X(LOST_CLONE, "lost-clone", "ORDERED", \

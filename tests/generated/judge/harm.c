@@ -188,6 +188,15 @@ static void note_arrival(struct gen_judge *j, int32_t s, int32_t place)
         check_budget(j, s, &r->moves, MOVES_WINDOW_MS, GEN_MOVES_MAX, "moves");
 }
 
+/* Nothing vouches for the state of an instance that has run next to the active one. */
+static void note_rivals(struct gen_judge *j, int32_t s)
+{
+    uint32_t active = gen_active_nodes(j->w, s), self_started = 0;
+    FOR_EACH_BIT (n, active)
+        self_started |= j->w->instances[s][n].is_self_started ? GEN_BIT(n) : 0;
+    j->records[s].rivals = self_started & (active != self_started ? active : j->records[s].rivals);
+}
+
 void gen_harm_review(struct gen_judge *j)
 {
     review_nodes(j);
@@ -195,6 +204,7 @@ void gen_harm_review(struct gen_judge *j)
         struct gen_record *r = &j->records[s];
         int32_t place = gen_place(j->w, s);
         gen_note_until(j, &r->reason_ms, has_own_reason(j, s));
+        note_rivals(j, s);
         if (place != GEN_NONE && r->request_ms > j->nodes[place].unattended_since_ms - DELAY_MS &&
             gen_is_recent(j, j->nodes[place].unattended_ms,
                           1)) /* The request waits for its node. */
@@ -251,7 +261,8 @@ static void check_interruption(struct gen_judge *j, int32_t s, int32_t node, con
 {
     if (!gen_is_judged(j, s) || !gen_serves_on(j->w, &j->w->lasting, s, node) || has_reason(j, s) ||
         gen_excuse(j, EXCEPTION_UNEXTENDED, is_lease_ending(j, s)) ||
-        gen_excuse(j, EXCEPTION_CUT_OFF, is_upstream_cut_off(j, s)))
+        gen_excuse(j, EXCEPTION_CUT_OFF, is_upstream_cut_off(j, s)) ||
+        gen_excuse(j, EXCEPTION_SELF_STARTED, gen_has(j->records[s].rivals, node)))
         return;
     gen_blame(j, name_harm(j), s, how, "s%d serves on n%d, and is interrupted %s", s + 1, node + 1,
               how);

@@ -420,7 +420,8 @@ void gen_judge_note_row(struct gen_judge *j, int32_t controller, uint64_t index,
     if (!is_new)
         return;
     note_rule(&j->records[s], text);
-    j->records[s].vain_moves += text_starts_with(text, "not moved (rule 16)");
+    j->records[s].vain_tries += text_starts_with(text, "not moved (rule 16)") ||
+                                text_starts_with(text, "restart abandoned");
     gen_writes_check_row(j, controller, s, text);
 }
 

@@ -99,6 +99,7 @@ struct gen_record { /* of one service */
     bool is_end_known;              /* Ephor has ended that instance itself. */
     uint32_t commanded;             /* bits of nodes: A command has ended the instance there. */
     bool is_start_failed;           /* Its latest command was a start, and has failed. */
+    uint32_t rivals;                /* bits of nodes: self-started while another was active */
     uint32_t failed_stops;          /* bits of nodes */
     uint32_t failed_halts;          /* the same of instances that run, but are not active */
     struct gen_times named, orders[GEN_NODES];
@@ -111,7 +112,7 @@ struct gen_record { /* of one service */
     /* outages.c */
     uint32_t claims, unprobed, armed; /* bits of nodes */
     int32_t attempts, retries;        /* The second omits the first start. */
-    int32_t vain_moves;               /* The journal says that their stops were not confirmed. */
+    int32_t vain_tries;               /* The journal says that their commands had no answer. */
     bool was_served;
     bool is_data_in_doubt;
     bool was_unseen; /* The node of its latest instance has been out of reach for long. */

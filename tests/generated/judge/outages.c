@@ -194,13 +194,14 @@ static bool has_place(const struct gen_judge *j, uint32_t group)
 }
 
 /* BUDGET forbids what a written budget does not allow. An instance that Ephor has found running, or
- * that of a clone, has had no first attempt. A move also counts if its stop does not succeed. */
+ * that of a clone, has had no first attempt. A move also counts if its stop does not succeed, and a
+ * restart if its node is lost meanwhile. */
 static bool may_have_spent_budget(const struct gen_judge *j, int32_t s)
 {
     const struct gen_record *r = &j->records[s];
     FOR_EACH_BIT (other, gen_is(&j->w->in.services[s], TRAIT_BUDGETS) ? r->group : 0)
         if (j->records[other].attempts >= ATTEMPTS_AT_THE_START + GEN_MOVES_MAX ||
-            j->records[other].retries + j->records[other].vain_moves >= GEN_MOVES_MAX)
+            j->records[other].retries + j->records[other].vain_tries >= GEN_MOVES_MAX)
             return true;
     return false;
 }
