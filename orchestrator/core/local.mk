@@ -76,6 +76,7 @@ CORE_SOURCES = \
 	orchestrator/core/plan/reasons_group.c orchestrator/core/plan/reasons_start.c \
 	orchestrator/core/plan/look.c orchestrator/core/plan/look.h \
 	orchestrator/core/plan/restarts.c \
+	orchestrator/core/plan/origin.c orchestrator/core/plan/origin.h \
 	orchestrator/core/plan/strays.c \
 	orchestrator/core/plan/supply.c \
 	orchestrator/core/recovery/active_members.c \

@@ -147,6 +147,23 @@ TEST(test_rule_23_not_where_nothing_was_begun)
     ck_assert_int_eq(core_node(b.core, 1)->fence, FENCE_IDLE);
 }
 
+/* The rows: its monitor passes, or it has no result in time. */
+TEST(test_a_node_that_comes_back_is_not_left_before_its_monitor_has_run, .rows = 2)
+{
+    open_settled();
+    bench_reach(&b, "n1", false);
+    bench_say(&b, 1, 0, STATE_UNKNOWN);
+    bench_wait(&b, 4500);
+    ck_assert_int_eq(web()->phase, PHASE_FENCING);
+    bench_reach(&b, "n1", true);
+    ck_assert_uint_eq(bench_order(&b, ORDER_STOP, "n1"), 0);
+    if (_i == 0)
+        bench_say(&b, 1, 0, STATE_OK);
+    bench_wait(&b, 2000);
+    ck_assert_int_eq(bench_order(&b, ORDER_STOP, "n1") != 0, _i);
+    ck_assert_str_eq(bench_active(&b), "n1");
+}
+
 TEST(test_rule_23_a_node_that_comes_back_is_asked_after_all)
 {
     open_settled();

@@ -14,6 +14,7 @@
 #include "orchestrator/core/ledger/move_vips.h"
 #include "orchestrator/core/ledger/stop_request.h"
 #include "orchestrator/core/ledger/unconfirmed_stop.h"
+#include "orchestrator/core/plan/origin.h"
 #include "orchestrator/core/plan/reasons.h"
 #include "orchestrator/core/recovery/fence.h"
 #include "orchestrator/core/recovery/instances.h"
@@ -130,25 +131,6 @@ static bool check_target(struct move *m)
     return abandon(m);
 }
 
-static bool has_recovered(const struct move *m)
-{
-    const struct member *origin = core_member(m->core, m->goal.origin);
-    int64_t moved_ms = core_service_more(m->core, m->s)->moved_ms;
-    bool is_new = origin->since_ms > moved_ms ||
-                  dependency_followers_back_ms(m->core, m->goal.origin) > moved_ms;
-    bool is_back = m->goal.rule == RULE_OUT_OF_REACH && service_has_stop(m->s) &&
-                   probe_of(m->core, m->goal.origin)->suspicion == SUSPICION_NONE;
-    return ((m->goal.rule == RULE_MOVE && is_new) || is_back) && m->goal.member != NONE &&
-           works(m, m->goal.origin) && node_is_reached(core_node(m->core, origin->node));
-}
-
-/* Its start has failed, but it has begun to serve since then, which is worth more than its stop. */
-static bool has_started_after_all(const struct move *m)
-{
-    return m->s->run == RUN_ACTIVE && ledger_has_failed_start(m->s) && works(m, m->goal.origin) &&
-           core_member(m->core, m->goal.origin)->checks != NONE;
-}
-
 static bool is_request_over(const struct move *m)
 {
     if (m->goal.rule == RULE_STOPPED)
@@ -168,7 +150,8 @@ static bool check_reason(struct move *m)
         core_member_more(m->core, core_member(m->core, m->goal.origin));
     if (origin->avoid_until_ms > m->core->at_ms || origin->unconfirmed_stop_ms != 0 ||
         !(is_for_others ? order_find_going(m->core, m->service).service == NONE
-                        : has_recovered(m) || is_request_over(m) || has_started_after_all(m)))
+                        : origin_has_recovered(m->core, m->s) || is_request_over(m) ||
+                              origin_has_started_after_all(m->core, m->s)))
         return false;
     rule_decide(m->d, NULL, m->goal.rule, "its reason has passed");
     return abandon(m);
@@ -209,8 +192,8 @@ static enum action choose_force(const struct move *m)
     if (m->s->fencing == FENCING_NONE || ledger_instance_of(m->core, m->goal.origin)->is_declared)
         return ACTION_ASSUME_STOP;
     if (node_is_reached(core_node(m->core, node)) &&
-        (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) || has_recovered(m) ||
-         has_started_after_all(m)))
+        (!order_is_urgent(m->core, m->service, m->goal.member, m->goal.rule) ||
+         origin_has_recovered(m->core, m->s) || origin_has_started_after_all(m->core, m->s)))
         return ACTION_KEEP;
     /* No other member is promoted next to one that is seen to run, even behind closed ports. */
     bool needs_fence = node_is_reached(core_node(m->core, node)) && fence_can(m->core, node);
@@ -260,7 +243,8 @@ static bool stop(struct move *m)
         m->goal.origin != NONE && service_has_stop(m->s) && !probe_is_repromoting(m->s);
     bool may_serve =
         m->goal.origin != NONE && !node_is_unreachable(core_node_of(m->core, m->goal.origin));
-    if ((has_instance || may_serve) && await_users(m))
+    if ((has_instance || may_serve) &&
+        (await_users(m) || origin_awaits_monitor(m->core, m->s, m->d)))
         return true;
     return take(m, has_instance ? ACTION_STOP : ACTION_SKIP_STOP, "");
 }

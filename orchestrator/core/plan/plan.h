@@ -9,7 +9,7 @@
  * - reasons*.c: why a service needs another goal. The first reason that applies wins.
  * - holds.c: what keeps it from getting one, also if an operator asks.
  * - goals.c: applies those two tables.
- * - move_steps.c: the steps towards a goal.
+ * - move_steps.c: the steps towards a goal; origin.c says whether it has become needless.
  * - addresses.c: the goals of single addresses, which active/active services have.
  * - restarts.c: the steps of a restart, which changes no goal.
  * - clones.c: the stops and starts of instances that run everywhere.
