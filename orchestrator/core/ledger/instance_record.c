@@ -62,11 +62,11 @@ void ledger_note_boot(struct core *core, int32_t member)
     m->has_worked = false;
     core_node(core, m->node)->is_fallen_stale = core->is_many_stale = true;
     struct service *s = core_service(core, m->service);
-    /* A standby may have booted, and started its instance, before the definition changed. */
-    bool is_standby = s->run == RUN_ACTIVE && s->active != member;
+    /* It may have booted, and started its instance, before the definition changed. */
     if (m->has_more && !ledger_is_busy(m))
         core_change_member(core, m)->instance = (struct member_instance){
-            .former_index = is_standby ? ledger_instance_of(core, member)->former_index : 0,
+            .former_index =
+                s->run == RUN_ACTIVE ? ledger_instance_of(core, member)->former_index : 0,
             .failed_tries = ledger_instance_of(core, member)->failed_tries};
     if (s->has_users)
         core_change_member(core, m)->instance.booted_ms = core->at_ms;

@@ -537,6 +537,13 @@ static void end_hook(struct core *core, struct service *s, const struct fact *f,
     return_to_origin(core, s);
 }
 
+/* What a boot has started may have either definition, and must not stay behind. */
+static bool may_have_either_definition(const struct core *core, const struct service *s)
+{
+    return s->run == RUN_ACTIVE && s->target != s->from && ledger_is_outdated(core, s->from) &&
+           probe_of(core, s->from)->suspicion == SUSPICION_BOOTED;
+}
+
 bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
                        struct effects *effects)
 {
@@ -552,6 +559,9 @@ bool move_take_outcome(struct core *core, int32_t service, const struct fact *f,
         forget_stop(core, s);
     if (s->phase == PHASE_PREPARING) {
         end_hook(core, s, f, effects);
+    } else if (s->phase == PHASE_STOPPING && is_done && may_have_either_definition(core, s)) {
+        ledger_forget_definition(core, s->from);
+        stop(core, s, effects);
     } else if (s->phase == PHASE_STOPPING && is_done) {
         unconfirmed_stop_forget(core, s->from);
         probe_note_stop(core, s->from, f);
