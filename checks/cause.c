@@ -135,7 +135,7 @@ Ephor__Cause cause_of(const struct observation *o)
     if (cause != EPHOR__CAUSE__CAUSE_NONE)
         return cause;
     if (o->state == EPHOR__STATE__STATE_UNKNOWN && o->reason[0] != '\0')
-        return EPHOR__CAUSE__CAUSE_LOCAL;
+        return o->has_run_on_node ? EPHOR__CAUSE__CAUSE_REPORTED : EPHOR__CAUSE__CAUSE_LOCAL;
     if (o->reason[0] != '\0' && strcmp(o->reason, "pipe-held") != 0)
         return EPHOR__CAUSE__CAUSE_WRONG; /* A built-in check got an answer, whatever it said. */
     return cause_of_words(o);

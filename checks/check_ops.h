@@ -43,8 +43,9 @@ struct observation {
     bool is_truncated;
     bool serves;   /* It is CRITICAL for a reason that does not keep clients from being served. */
     bool abstains; /* It is UNKNOWN only until further runs complete the measurement. */
-    bool has_known_words;     /* A plugin whose messages cause.c knows has written the output. */
-    bool may_be_local;        /* Nothing says that this plugin of a node has used the network. */
+    bool has_known_words; /* A plugin whose messages cause.c knows has written the output. */
+    bool may_be_local;    /* Nothing says that this plugin of a node has used the network. */
+    bool has_run_on_node; /* What kept this plugin from measuring is no fault of a controller. */
     bool has_unrelated_items; /* A new one is news even if another one is worse. */
     uint8_t session_cause;    /* Ephor__Cause: why the node of a remote check could not be asked */
     uint8_t packets, lost_packets; /* of a ping; 0 for other checks */

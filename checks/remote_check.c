@@ -178,6 +178,8 @@ static void judge(const struct remote_check *remote_check, const Ephor__RemoteCh
         result.end = EXEC_SIGNALED;
         result.code = status - SIGNAL_BASE;
     }
+    remote_check->run->observation.has_run_on_node =
+        remote_check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN;
     if (remote_check->kind == EPHOR__CHECK_KIND__NODE_PLUGIN || result.end != EXEC_EXITED)
         plugin_judge(remote_check->run, &remote_check->limit, &result);
     else if (remote_check->check != NULL)

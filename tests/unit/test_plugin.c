@@ -253,6 +253,8 @@ TEST(causes_from_what_plugins_print)
         bool could_be_any = text_starts_with(o.output, "Name or") || o.output[0] == '[';
         ck_assert_int_eq(cause_of(&o),
                          could_be_any ? EPHOR__CAUSE__CAUSE_REPORTED : cases[i].cause);
+        o.has_run_on_node = true;
+        ck_assert_int_ne(cause_of(&o), EPHOR__CAUSE__CAUSE_LOCAL);
     }
 }
 
