@@ -263,8 +263,9 @@ static const char *find_remedy(struct exposure exposure)
                  "\"required\"");
     if (!exposure.needs_stop)
         return NULL;
-    return exposure.is_synchronous ? _("set replication.detach, or give the node a fence device")
-                                   : _("set fencing = \"lease\", or give the node a fence device");
+    return exposure.is_synchronous
+               ? _("set replication.detach, or give the node a fence device")
+               : _("set fencing = \"lease\" and role_lease, or give the node a fence device");
 }
 
 static void add_waiting(struct waiting *waiting, const char *service, const char *node,

@@ -73,7 +73,7 @@ struct failure {
     X(HOOK, "services.*.before_move", "set awaited_hooks = \"none\" if the hook is no veto")      \
     X(CAPACITY, "nodes.*.capacity", "raise the capacity or add a member on another node")         \
     X(FENCE, "nodes.*.fence",                                                                     \
-      "give the node a fence device, or a second one; or set fencing = \"lease\"")                \
+      "give the node a fence device, or a second one; or set fencing = \"lease\" and role_lease") \
     X(PARENTS, "nodes.*.parents", "set fencing = \"required\", or give the node a second parent") \
     X(REPLICATION, "services.*.replication", "add a standby, or reduce the lag of the standbys")  \
     X(SYNCHRONOUS, "services.*.replication.synchronous", "add a standby")                         \

@@ -60,6 +60,14 @@ def test_a_port_that_no_check_uses_is_questioned(daemon):
         claim((f"lacks port {PORT}" in said) == (port != PORT), said)
 
 
+def test_the_role_of_an_agent_can_be_leased(daemon):
+    agent = 'agent = [ "systemd:app" ];'
+    said = daemon.ctl("config", "check", configure(daemon, agent + 'fencing = "lease";'))
+    claim("has no role_lease" in said, said)
+    said = daemon.ctl("config", "check", configure(daemon, agent + LEASE))
+    claim("role_lease" not in said and "Weak point" not in said, said)
+
+
 def test_settings_that_cannot_work_are_refused(daemon):
     def leased(settings):
         return f'fencing = "lease"; role_lease : {{ {settings} }};'

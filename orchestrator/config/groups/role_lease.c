@@ -14,7 +14,8 @@ enum { GRACE_MS = 1000, WATCHDOG_GRACE_MS = 10000, WATCHDOG_MIN_MS = 2000 };
 
 static bool has_role(const struct conf_scope *service)
 {
-    return conf_setting_is(service, "run", "active") || conf_setting_bool(service, "promotable") ||
+    return conf_service_run(service) == EPHOR__RUN_MODE__ACTIVE_ONLY ||
+           conf_setting_bool(service, "promotable") ||
            (conf_value_child(service->own, "promote") != NULL &&
             conf_value_child(service->own, "demote") != NULL);
 }
@@ -129,6 +130,19 @@ static void check_marker(struct role_rules *r)
                    marker.address, other);
 }
 
+/* Release 0.4.0 accepts this where only the agent implies the role. */
+static void report_missing(struct conf_issues *issues, const struct conf_scope *scope,
+                           struct conf_value *service)
+{
+    static const char advice[] = "fencing = \"lease\" needs the ports of the service, as in "
+                                 "role_lease : { ports = [ 5432 ]; };";
+    if (conf_setting(scope, "run") == NULL &&
+        conf_service_run(scope) == EPHOR__RUN_MODE__ACTIVE_ONLY)
+        conf_warn(issues, service, "has no role_lease, so its role is not leased; %s", advice);
+    else
+        conf_issue(issues, service, "role_lease", "is missing; %s", advice);
+}
+
 void conf_rules_role_leases(struct conf_issues *issues, struct conf_doc *doc)
 {
     struct role_rules r = {.issues = issues,
@@ -140,9 +154,7 @@ void conf_rules_role_leases(struct conf_issues *issues, struct conf_doc *doc)
         struct conf_value *group = conf_value_child(service, "role_lease");
         bool is_wanted = conf_setting_is(&scope, "fencing", "lease");
         if (group == NULL && is_wanted && has_role(&scope))
-            conf_issue(issues, service, "role_lease",
-                       "is missing; fencing = \"lease\" needs the ports of the service, as in "
-                       "role_lease : { ports = [ 5432 ]; };");
+            report_missing(issues, &scope, service);
         if (group == NULL || group->is_bad)
             continue;
         r.service = service;
