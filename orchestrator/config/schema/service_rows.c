@@ -250,7 +250,8 @@ const struct conf_row conf_service_rows[] = {
                    "EPHOR_CAUSE, and EPHOR_EPOCH, which is explained in providers.md."),
     ACTION("services.*.after_move", .like = "services.*.restart",
            .help =
-               "Hook that the leader runs after a move, with the same environment as before_move."),
+               "Hook that the leader runs after a move, with the same environment as before_move. "
+               "Hooks run unprivileged, with a read-only file system; see rule 30 in ephord(8)."),
     CHOICE("services.*.awaited_hooks", "none|before|after|both", .flags = CONF_IN_DEFAULTS,
            .fallback = "\"before\"",
            .help = "Hooks that a move waits for. before_move can only prevent a move that waits "
