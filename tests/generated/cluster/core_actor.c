@@ -168,7 +168,7 @@ static const char *probe(const struct core_cluster *c, const struct job *job)
     const struct gen_service *service = &c->w->in.services[job->service];
     if (!gen_is(service, TRAIT_AGENT))
         return PROBE_NO_MONITOR;
-    int status = gen_monitor(c->w, job->service, job->order.node, definition_for(c, job));
+    int status = gen_probe(c->w, job->service, job->order.node, definition_for(c, job));
     if (status == 0 || status == 7)
         return status == 0 && gen_is(service, TRAIT_ACTIVE_ONLY) ? PROBE_ACTIVE : "";
     return status == 8 ? PROBE_ACTIVE : PROBE_BROKEN;

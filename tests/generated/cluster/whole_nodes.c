@@ -88,7 +88,7 @@ static void on_question(struct whole_call *call)
     struct gen_world *w = whole_cluster_world();
     char position[GEN_POSITION_SIZE] = "", line[GEN_POSITION_SIZE + 32];
     int status = q->inquiry.is_monitor
-                     ? gen_monitor(w, q->inquiry.service, call->node->index, q->inquiry.definition)
+                     ? gen_probe(w, q->inquiry.service, call->node->index, q->inquiry.definition)
                      : gen_data_position(w, number_of(whole_channel_controller(q->channel)),
                                          q->inquiry.service, call->node->index, position);
     for (char *end = strchr(position, '\n'); end != NULL; end = strchr(end, '\n'))

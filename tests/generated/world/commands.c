@@ -246,10 +246,8 @@ enum gen_answer gen_ask(const struct gen_world *w, const struct gen_conditions *
 }
 
 /* A monitor looks at its own instance, and not at what that requires. */
-int gen_monitor(const struct gen_world *w, int32_t service, int32_t node, int32_t definition)
+static int find_status(const struct gen_instance *instance, uint64_t faults, int32_t definition)
 {
-    const struct gen_instance *instance = &w->instances[service][node];
-    uint64_t faults = w->now.instances[service][node];
     if (!gen_has(instance->definitions, definition))
         return OCF_STOPPED;
     if (gen_has(faults, ON_HANG))
@@ -257,4 +255,16 @@ int gen_monitor(const struct gen_world *w, int32_t service, int32_t node, int32_
     if (gen_has(faults, ON_ERRORS))
         return instance->is_promoted ? OCF_LEADS_AND_FAILS : OCF_FAILS;
     return instance->is_promoted ? OCF_LEADS : OCF_RUNS;
+}
+
+int gen_monitor(const struct gen_world *w, int32_t service, int32_t node, int32_t definition)
+{
+    return find_status(&w->instances[service][node], w->now.instances[service][node], definition);
+}
+
+int gen_probe(const struct gen_world *w, int32_t service, int32_t node, int32_t definition)
+{
+    uint64_t brief_hang = GEN_EVENT_BIT(ON_HANG) & ~w->lasting.instances[service][node];
+    return find_status(&w->instances[service][node], w->now.instances[service][node] & ~brief_hang,
+                       definition);
 }

@@ -182,6 +182,9 @@ enum gen_answer gen_ask(const struct gen_world *w, const struct gen_conditions *
                         int32_t controller, int32_t service, int32_t node);
 int gen_monitor(const struct gen_world *w, int32_t service, int32_t node, int32_t definition);
 
+/* The same for a probe, whose timeout outlasts a brief hang. */
+int gen_probe(const struct gen_world *w, int32_t service, int32_t node, int32_t definition);
+
 /* ---- clients.c; `c` is w->now or w->lasting */
 
 /* Is it started or promoted there? Of a service that runs everywhere, each instance is. */
