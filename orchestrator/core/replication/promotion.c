@@ -423,11 +423,13 @@ void promotion_choose(const struct core *core, const struct replication *r,
 
 /* ---------------------------------------------------------------- before a move */
 
-/* A primary that was stopped while it worked still has everything, so its start loses nothing. */
+/* A primary that was stopped while it worked still has everything, so its start loses nothing.
+ * If that start fails, it has failed like any other primary. */
 static bool has_rested(const struct core *core, const struct service *s)
 {
     const struct replication *r = replication_of(core, (int32_t)(s - core_service(core, 0)));
     return core->rules >= RULES_PLANNER && r->is_planned && s->from != NONE &&
+           core_member_more(core, core_member(core, s->from))->avoid_until_ms <= core->at_ms &&
            (ledger_was_moved_by(s, RULE_STOPPED) || ledger_was_moved_by(s, RULE_ORDERED) ||
             replication_rests(core, s->from)) &&
            node_is_reached(core_node_of(core, s->from)) && promotion_has_final(core, r) &&
