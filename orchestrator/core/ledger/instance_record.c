@@ -2,6 +2,7 @@
 #include "orchestrator/core/ledger/ledger.h"
 
 #include "orchestrator/core/recovery/findings.h"
+#include "orchestrator/core/recovery/probe.h"
 #include "orchestrator/core/replication/replication.h"
 #include "orchestrator/core/state/stale.h"
 #include "orchestrator/core/verdicts/verdict.h"
@@ -27,7 +28,7 @@ static bool keeps_definition(const struct core *core, int32_t member)
         return true; /* Its node may have started it out of sight. */
     return s->run == RUN_ACTIVE &&
            (s->active == member || more->unconfirmed_stop_ms != 0 ||
-            more->probe.instance == INSTANCE_FOUND || findings_are_pending(core, member)) &&
+            probe_is_positive(core, member) || findings_are_pending(core, member)) &&
            ledger_instance(core, member).state != LEDGER_INACTIVE;
 }
 
