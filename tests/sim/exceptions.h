@@ -99,7 +99,7 @@
       "controller does not take over.") \
     X(SET_ASIDE, "set-aside", "ACTS-IF-POSSIBLE", \
       "While a gateway is set aside, the loss of the active machine needs a person.") \
-    X(STRICT_GAP, "strict-gap", "ACTS-IF-POSSIBLE", \
+    X(STRICT_GAP, "strict-gap", "ACTS-IF-POSSIBLE, PATIENT", \
       "With `--strict`, a controller that has lost both the gateway and the other controller " \
       "waits for that controller or for a person.") \
     X(PAIR_KEEPER, "pair-keeper", "LEADER-FRESH",                                                  \

@@ -335,7 +335,8 @@ void gen_harm_look(struct gen_judge *j, int32_t s)
                                            !gen_serves_on(j->w, &j->w->now, s, r->lapsed_node))))
         return;
     r->regain_ms = 0;
-    if (is_late && gen_is_judged(j, s) && !has_further_fault(j))
+    if (is_late && gen_is_judged(j, s) && !has_further_fault(j) &&
+        !gen_excuse(j, EXCEPTION_STRICT_GAP, j->has_lost_gateway))
         gen_blame(j, BREACH_IMPATIENT, s, "by-lapse",
                   "s%d has lost its address on n%d for longer than the fault", s + 1,
                   r->lapsed_node + 1);
