@@ -3,6 +3,7 @@
 #include "orchestrator/base/lease_name.h"
 #include "orchestrator/base/log.h"
 #include "orchestrator/consensus/roster.h"
+#include "orchestrator/machine/controller_hosts.h"
 #include "orchestrator/quorum/pair/pair.h"
 #include "orchestrator/quorum/quorum.h"
 #include "orchestrator/sys/now.h"
@@ -29,6 +30,15 @@ int64_t pair_extend_until_ms(const struct quorum *q, int64_t fresh_ms)
     return limit_ms < until_ms ? limit_ms : until_ms;
 }
 
+/* An address of a third node answers whether or not the other machine lives. */
+static bool may_be_on_partner(const struct quorum *q, const struct core *core,
+                              const struct vip *vip)
+{
+    const Ephor__ClusterMember *partner = roster_partner(engine_members(q->engine), q->controller);
+    int32_t node = partner == NULL ? NONE : controller_hosts_find_member(core, partner);
+    return vip->holder != NONE && (node == NONE || vip->holder == node);
+}
+
 static void send_probe(struct quorum *q)
 {
     const struct core *core = quorum_newest(q)->core;
@@ -38,7 +48,7 @@ static void send_probe(struct quorum *q)
     probe.vips = vips;
     for (int32_t i = 0; core != NULL && i < core_vip_count(core) && probe.n_vips < PROBED_VIPS_MAX;
          i++)
-        if (core_vip(core, i)->holder != NONE && !core_vip(core, i)->is_kept &&
+        if (may_be_on_partner(q, core, core_vip(core, i)) && !core_vip(core, i)->is_kept &&
             !lease_is_marker(core_vip(core, i)->interface))
             vips[probe.n_vips++] = core_vip(core, i)->address;
     pair_gateway_send(q, &probe);
