@@ -40,12 +40,24 @@ static bool is_covered(const struct machine *machine, struct object object, int6
                                  &silence) != QUIET_NOT;
 }
 
+/* The target of a move is the active member before it serves, but the gap is due to the origin. */
+static bool is_drained(const struct machine *machine, const struct service *s, int64_t wall_ms)
+{
+    struct ledger_goal goal = ledger_goal(s);
+    struct object origin = OBJECT_NONE;
+    origin.member = goal.origin;
+    return machine->core->rules >= RULES_PLANNER && ledger_is_moving(s) && goal.origin != NONE &&
+           goal.urgency != MOVE_FAILURE && is_covered(machine, origin, wall_ms);
+}
+
 /* What is planned for a standby does not excuse the active member. */
 static bool service_is_planned(const struct machine *machine, int32_t service, int64_t wall_ms)
 {
     const struct service *s = core_service(machine->core, service);
     struct object member = OBJECT_NONE;
     bool is_planned = false;
+    if (is_drained(machine, s, wall_ms))
+        return true;
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         member.member = i;
         if (s->active != NONE && s->active != i)

@@ -1,4 +1,5 @@
 /* What people and programs learn of a service that an operator stops and starts. */
+#include "orchestrator/core/ledger/ledger.h"
 #include "orchestrator/core/verdicts/health.h"
 #include "orchestrator/machine/plan_facts.h"
 #include "orchestrator/quorum/pair/repair_rule.h"
@@ -179,6 +180,16 @@ TEST(the_api_names_the_author_and_the_reason)
     ASSERT_CONTAINS(buf_string(&out), "\"with\":null");
     ASSERT_CONTAINS(buf_string(&out), "\"phase\":\"unused\"");
     buf_close(&out);
+}
+
+TEST(the_gap_of_a_drain_is_planned_also_while_the_target_starts)
+{
+    const struct service *web = core_service(played_core(), WEB);
+    play_request(&play, EPHOR__VERB__MAINTENANCE_ON, "", "n1");
+    carry_out(RESULT_DONE);
+    const struct service_status *last = &play.feed.machine.timeline.statuses[WEB];
+    ck_assert(ledger_is_moving(web) && core_member(played_core(), web->active)->node != N1);
+    ck_assert(last->state == STATE_CRITICAL && last->is_planned);
 }
 
 TEST(its_time_is_planned_and_customers_see_maintenance)
