@@ -95,12 +95,18 @@ static void restore(struct quorum *q, const char *name)
         log_warning("repair", "%s is missing on %s: restoring it without a leader", name, node);
 }
 
+/* One time stays, from which the pause until the next try counts. */
+static void refund(struct budget *times)
+{
+    if (times->count > 1)
+        memmove(times->at_ms, times->at_ms + 1, --times->count * sizeof(times->at_ms[0]));
+}
+
 /* Two keepers that outbid each other would use up their budgets before a probe has ended. */
 static void refund_restore(struct repair *repair)
 {
-    struct budget *times = &repair->times;
-    if (repair->is_open && repair->vip[0] != '\0' && times->count > 1)
-        memmove(times->at_ms, times->at_ms + 1, --times->count * sizeof(times->at_ms[0]));
+    if (repair->is_open && repair->vip[0] != '\0')
+        refund(&repair->times);
 }
 
 void repairs_on_lead_heard(struct quorum *q, const Ephor__LeadHeard *heard)
@@ -239,6 +245,8 @@ static void end_restart(struct quorum *q, enum order_result result, const char *
     log_info("repair", "%s on %s: %s", repair->service, repair->node, repair->text);
     repair->is_open = false;
     repair->has_failed = result == RESULT_FAILED;
+    if (result == RESULT_UNREACHABLE) /* The node never got the order. */
+        refund(&repair->times);
     repair->times.at_ms[0] = now_mono_ms();
     q->repairs.log.version++;
 }
