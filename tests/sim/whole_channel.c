@@ -339,11 +339,9 @@ struct ssh *ssh_connect(struct loop *loop, const struct ssh_params *params,
     return ssh;
 }
 
-/* Only remote checks use this, and the simulated ones do not pass through the actor. */
 bool ssh_was_unanswered(const struct ssh *ssh)
 {
-    (void)ssh;
-    return false;
+    return ssh->is_dialing;
 }
 
 const struct ssh_host_key *ssh_host_key(const struct ssh *ssh)
