@@ -7,8 +7,9 @@
 #include "tests/generated/judge/judge.h"
 
 enum { DELAY_MS = 20000, LAPSE_MS = 15000, CAUSE_MS = 60000, SETTLED_MS = 30000 };
-enum { BRIDGED_MS = 300 }; /* A lease has to outlast this gap, with TCP's repetition. */
-enum { REGAIN_MS = 500 };  /* A client's own TCP needs about as long to go on after a gap. */
+enum { BRIDGED_MS = 300 };     /* A lease has to outlast this gap, with TCP's repetition. */
+enum { REGAIN_MS = 500 };      /* A client's own TCP needs about as long to go on after a gap. */
+enum { SLOW_ANSWER_MS = 300 }; /* A slow node adds this to the login after a gap. */
 enum { RESTART_WINDOW_MS = 600000, MOVES_WINDOW_MS = 3600000 };
 
 /* ---------------------------------------------------------------- reasons */
@@ -309,10 +310,12 @@ void gen_harm_check_loss(struct gen_judge *j, int32_t address, int32_t node)
                        !is_promised(j, s, node)))
         return;
     /* No lease outlasts every gap. PATIENT limits what the gap costs clients. */
-    if (address != j->w->role_address[s] && j->w->now_ms < j->brief_end_ms + REGAIN_MS &&
+    int64_t regain_ms = j->brief_end_ms + REGAIN_MS +
+                        (gen_uses(&j->w->in, FEATURE_SLOW_ANSWERS) ? SLOW_ANSWER_MS : 0);
+    if (address != j->w->role_address[s] && j->w->now_ms < regain_ms &&
         j->brief_end_ms - j->brief_ms > BRIDGED_MS &&
         gen_serves_on(j->w, &j->w->lasting, s, node) && !has_reason(j, s)) {
-        j->records[s].regain_ms = j->brief_end_ms + REGAIN_MS;
+        j->records[s].regain_ms = regain_ms;
         j->records[s].lapsed_node = node;
         return;
     }
