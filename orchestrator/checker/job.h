@@ -29,6 +29,7 @@ struct job {
     bool is_dormant : 1;                /* it stands by, and receives results */
     bool is_presumed_ok : 1; /* it was OK when it was taken over, and has not run since */
     bool is_outdated : 1;    /* the cluster has asked for its next run, which counts at once */
+    uint8_t early_runs : 3;  /* that are left after a start: see job_follow_start */
     char id[];               /* of the check */
 };
 
@@ -149,6 +150,10 @@ void job_recall_text(struct jobs *jobs, struct job *job);
 /* job_opinion.c: take over the verdict if the newest answer says the same. True: the opinion
  * changed. */
 bool job_agrees(struct job *job);
+
+/* jobs.c: A monitor that has just begun to pass may only have seen a process that is about to fail.
+ * So its next runs follow after 1, 2, 4 and 8 seconds. */
+void job_follow_start(struct jobs *jobs, struct job *job, bool had_failed, int64_t now_ms);
 
 /* job.c: by the number of its check. NULL: it does not run here. */
 struct job *jobs_find(const struct jobs *jobs, uint32_t number);

@@ -18,8 +18,21 @@ enum { CONNECTIONS_MAX = 2000, FILES_MAX = 2 * CONNECTIONS_MAX };
 /* Begun at once; then those are looked at that have an answer, so that none waits for long. */
 enum { STARTS_MAX = 16 };
 
+void job_follow_start(struct jobs *jobs, struct job *job, bool had_failed, int64_t now_ms)
+{
+    enum { EARLY_RUNS = 4, FIRST_PAUSE_MS = 1000 };
+    if (job->check->kind != EPHOR__CHECK_KIND__NODE_AGENT || job->state != STATE_OK)
+        job->early_runs = 0;
+    else if (had_failed)
+        job->early_runs = EARLY_RUNS;
+    if (job->early_runs > 0)
+        schedule_hasten(&jobs->schedule, &job->item,
+                        now_ms + (FIRST_PAUSE_MS << (EARLY_RUNS - job->early_runs--)));
+}
+
 static void end_run(struct jobs *jobs, struct job *job, const struct observation *o)
 {
+    bool had_failed = job->state == STATE_CRITICAL;
     /* A run from before a recovery may time out after it, which is no new failure. */
     bool is_stale = job->more->is_superseded && observation_vote(o) == EPHOR__STATE__STATE_CRITICAL;
     if (job->more->began_ms == 0 || job->more->vote != observation_vote(o)) {
@@ -46,6 +59,7 @@ static void end_run(struct jobs *jobs, struct job *job, const struct observation
     job->more->is_overtaken = job->more->is_superseded = false;
     job->is_outdated |= is_repeated;
     job_follow_up(jobs, job, is_stale || is_repeated ? NULL : o);
+    job_follow_start(jobs, job, had_failed, now_mono_ms());
     if (is_stale || is_repeated)
         schedule_hasten(&jobs->schedule, &job->item, now_mono_ms());
     timer_start(jobs->timer, 0, 0); /* once for all that end in this turn of the loop */

@@ -91,6 +91,24 @@ TEST(urgency_is_damped_like_a_state)
     ck_assert_int_eq(learn(&warning, 1), STATE_WARNING);
 }
 
+TEST(a_monitor_runs_early_after_a_start, .rows = 2)
+{
+    static const int64_t pauses_ms[] = {1000, 2000, 4000, 8000, 0};
+    check.kind = _i == 0 ? EPHOR__CHECK_KIND__NODE_AGENT : EPHOR__CHECK_KIND__TCP;
+    adopt(DUTY_NONE);
+    learn(&good, 1);
+    for (size_t i = 0; i < COUNT_OF(pauses_ms); i++) {
+        int64_t late_ms, now_ms = job->item.due_ms;
+        ck_assert_ptr_nonnull(schedule_take(&jobs.schedule, now_ms, &late_ms));
+        schedule_finish(&jobs.schedule, &job->item, now_ms, false);
+        job_follow_start(&jobs, job, i == 0, now_ms);
+        if (_i == 0 && pauses_ms[i] != 0) /* The regular run may come even sooner. */
+            ck_assert_int_le(job->item.due_ms - now_ms, pauses_ms[i]);
+        else
+            ck_assert(!job->item.is_extra);
+    }
+}
+
 TEST(a_relayed_result_still_serves)
 {
     Ephor__RelayedResults relayed = EPHOR__RELAYED_RESULTS__INIT;
