@@ -331,14 +331,15 @@ static bool is_about_to_start(const struct core *core, int32_t service)
     }
     if (ledger_is_moving(s))
         return fence_awaited(core, service) == NONE;
+    bool is_open = missing.service != NONE &&
+                   (!missing.is_coming || ledger_is_moving(core_service(core, missing.service)));
+    bool is_stuck = is_open && !is_about_to_start(core, missing.service);
     if (s->active != NONE)
-        return s->rule != RULE_STOP_FAILED && is_about_to_restart(core, s->active);
+        return !is_stuck && s->rule != RULE_STOP_FAILED && is_about_to_restart(core, s->active);
     for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++)
         if (order_awaits_launch(core, i) && (!s->is_spread || !dependency_is_up(core, service)))
             return true;
-    bool is_open = missing.service != NONE &&
-                   (!missing.is_coming || ledger_is_moving(core_service(core, missing.service)));
-    if (s->is_spread || (is_open && !is_about_to_start(core, missing.service)))
+    if (s->is_spread || is_stuck)
         return false;
     if (head != service)
         return can_follow(core, service) || is_about_to_start(core, head);
