@@ -465,6 +465,14 @@ TEST(resource_checks_cannot_fail_over)
     ASSERT_HAS("a-s : { mode = \"observe\";");
 }
 
+TEST(one_controller_reads_a_log)
+{
+    read_text("define command {\n command_name c\n command_line /x/check_nrpe -c $ARG1$\n}\n"
+              "define host {\n host_name a\n check_command c!check_log\n}\n");
+    nagios_write(&nagios, &text);
+    ASSERT_HAS("\"check_log\" ]; vantage = 1;\n");
+}
+
 TEST(only_some_commands_need_a_shell)
 {
     ASSERT_COMMAND(

@@ -1,6 +1,6 @@
 /* People add a check of a disk or a backup in order to be told, and do not expect it to move their
  * services. Because failover = true is the default, which existing files rely on, the configuration
- * only warns about it. */
+ * only warns about it. The same holds for a check of a log, which several controllers would run. */
 #include "orchestrator/config/rules/rules.h"
 
 #include "orchestrator/base/text.h"
@@ -42,16 +42,26 @@ static bool is_wrapper(const char *program)
     return false;
 }
 
-const char *conf_resource_condition(const char *command)
+static bool runs_plugin(const char *command, const char *plugin)
 {
     char path[PROGRAM_SIZE];
     text_format(path, sizeof(path), "%.*s", (int)strcspn(command, " "), command);
     const char *slash = strrchr(path, '/'), *program = slash == NULL ? path : slash + 1;
-    const char *searched = is_wrapper(program) ? command : program;
+    return text_has_word(is_wrapper(program) ? command : program, plugin);
+}
+
+const char *conf_resource_condition(const char *command)
+{
     for (size_t i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++)
-        if (text_has_word(searched, plugins[i].name))
+        if (runs_plugin(command, plugins[i].name))
             return plugins[i].condition;
     return NULL;
+}
+
+bool conf_reports_once(const char *command)
+{
+    return runs_plugin(command, "check_log") || runs_plugin(command, "check_log3") ||
+           runs_plugin(command, "check_logfiles") || runs_plugin(command, "check_logwarn");
 }
 
 static void append_words(char command[COMMAND_SIZE], const struct conf_value *words)
@@ -77,6 +87,22 @@ static const char *find_undecided(const struct conf_doc *doc, const struct conf_
     append_words(command, conf_setting(&scope, "args"));
     const char *condition = conf_resource_condition(command);
     return condition == NULL ? any : condition;
+}
+
+static void warn_about_log(struct conf_issues *issues, const struct conf_doc *doc,
+                           const struct conf_value *check)
+{
+    struct conf_scope scope = conf_scope_of(doc, "checks.*", check);
+    char command[COMMAND_SIZE] = "";
+    if (strcmp(conf_setting_text(&scope, "type"), "plugin") != 0)
+        return;
+    append_words(command, conf_setting(&scope, "command"));
+    append_words(command, conf_setting(&scope, "args"));
+    if (conf_reports_once(command) && (conf_setting(&scope, "vantage")->file == NULL ||
+                                       conf_setting(&scope, "fall")->file == NULL))
+        conf_warn(issues, check,
+                  "its plugin reports each line of the log only once, so a second run would hide "
+                  "the problem; set vantage = 1 and fall = 1");
 }
 
 struct search {
@@ -138,6 +164,7 @@ void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc)
     CONF_EACH_GROUP(check, search.checks)
     {
         search.conditions[check->order] = find_undecided(doc, check);
+        warn_about_log(issues, doc, check);
         has_any |= search.conditions[check->order] != NULL;
     }
     if (!has_any)

@@ -12,8 +12,8 @@ void conf_rules(struct conf_issues *issues, struct conf_doc *doc, unsigned flags
 /* Those of the checks alone (rules_check.c). */
 void conf_rules_checks(struct conf_issues *issues, struct conf_doc *doc, unsigned flags);
 
-/* Warns about disk, load and memory checks that can fail over by default (resource_checks.c). The
- * document must be free of errors. */
+/* Warns about disk, load and memory checks that can fail over by default, and about checks of logs
+ * that would be repeated (resource_checks.c). The document must be free of errors. */
 void conf_warn_resource_checks(struct conf_issues *issues, struct conf_doc *doc);
 
 /* Likewise about checks that test the controller instead of their node (misdirected_checks.c). */
@@ -25,6 +25,9 @@ void conf_warn_unused_settings(struct conf_issues *issues, const struct conf_doc
 /* Returns what a plugin's command line reports, such as "a full disk", or NULL if it is not a
  * well-known check of disks, load or memory. */
 const char *conf_resource_condition(const char *command);
+
+/* Is it a well-known plugin that reports each line of a log to only one of its runs? */
+bool conf_reports_once(const char *command);
 
 /* Of an http or https URL (rules_check.c). */
 void conf_rules_url(struct conf_issues *issues, struct conf_value *url);

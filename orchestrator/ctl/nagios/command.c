@@ -439,6 +439,8 @@ static void put_command(struct command *c, const char *text, struct buf *out)
         refuse_length(c);
     buf_format(out, "%scommand = [ %s ];", c->is_remote ? "via = \"ssh\"; " : "",
                buf_string(&words));
+    if (conf_reports_once(buf_string(&words)))
+        buf_text(out, " vantage = 1;");
     if (c->service == NULL && conf_resource_condition(buf_string(&words)) != NULL) {
         buf_text(out, " failover = false;");
         nagios_hint(c->nagios, place_of(c),
