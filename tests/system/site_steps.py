@@ -29,10 +29,14 @@ def sites(op):
 
 @step(0, needs_all_machines=True)
 def link(op):
-    """The leader has followed web, and loses its link to another site. No client may notice."""
+    """The leader has followed most services, and loses its link to another site. No client may notice."""
     def isolate(word):
         ip(None, *(f"link set {machine.port} type bridge_slave isolated {word}" for machine in (near, far)))
-    near = named(op, op.site.web.holder())
+    near = named(op, op.site.books.holder())  # Its group has three services.
+    if op.site.web.holder() != near.name:
+        with op.excused(op.site.machines, ("web",)):
+            op.ctl("switchover", "web", "--to", near.name, "--yes")
+        op.judge.settle()
     far, third = op.random.sample([machine for machine in op.site.machines if machine is not near], 2)
     expect_leader(op, near.name)
     op.note(f"the link between {near.name} and {far.name} fails")
