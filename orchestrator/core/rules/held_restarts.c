@@ -88,7 +88,10 @@ static bool awaits_peer(const struct core *core, int32_t member, struct rule_tra
                         "several members fail alike: the restart on %s has to help first", name);
             return true;
         }
-        if (core_is_active(core, i) != core_is_active(core, member))
+        /* A member that refuses connections waits for no turn, so it would take them all. */
+        bool is_ahead = core->rules >= RULES_PLANNER && shared_cause_is_refusing(core, i) &&
+                        core_member_more(core, peer)->tries > core_member_more(core, m)->tries;
+        if (core_is_active(core, i) != core_is_active(core, member) || is_ahead)
             continue;
         if (restart_pace_pause_end_ms(core, i) < end_ms)
             end_ms = restart_pace_pause_end_ms(core, i);
