@@ -214,6 +214,11 @@ static bool has_lost_standbys(const struct core *core, const struct replication 
 bool replication_takes_no_writes(const struct core *core, int32_t service)
 {
     const struct replication *r = replication_of(core, service);
+    const struct service *s = core_service(core, service);
+    /* A demotion that keeps failing leaves the primary as it was for any time. */
+    if (r != NULL && core->rules >= RULES_PLANNER && ledger_progress(s) == GOAL_LEAVING &&
+        s->active != NONE)
+        return has_lost_standbys(core, r);
     return r != NULL && shows_no_writes(core, r) &&
            ((r->no_writes_ms != 0 && core->at_ms >= critical_ms(core, r)) ||
             needs_old_primary(core, r) || has_lost_standbys(core, r));
