@@ -189,13 +189,15 @@ static void note_arrival(struct gen_judge *j, int32_t s, int32_t place)
         check_budget(j, s, &r->moves, MOVES_WINDOW_MS, GEN_MOVES_MAX, "moves");
 }
 
-/* Nothing vouches for the state of an instance that has run next to the active one. */
+/* Nothing vouches for the state of an instance that may have run next to the active one. */
 static void note_rivals(struct gen_judge *j, int32_t s)
 {
     uint32_t active = gen_active_nodes(j->w, s), self_started = 0;
     FOR_EACH_BIT (n, active)
         self_started |= j->w->instances[s][n].is_self_started ? GEN_BIT(n) : 0;
-    j->records[s].rivals = self_started & (active != self_started ? active : j->records[s].rivals);
+    j->records[s].rivals =
+        self_started &
+        ((active | j->records[s].claims) != self_started ? active : j->records[s].rivals);
 }
 
 void gen_harm_review(struct gen_judge *j)
