@@ -134,6 +134,17 @@ def write(path: str, text: str) -> None:
         file.write(text)
 
 
+@scenario(controllers=3, seconds=8)
+def apply_names_the_files_that_other_controllers_need(lab: Lab) -> None:
+    cluster: Any = lab.cluster
+    c1 = cluster.all[0]
+    ca, path = shutil.copy("/etc/ssl/certs/ca-certificates.crt", lab.path("site-ca.pem")), f"{c1.home}/ephor.conf"
+    check = f'site : {{ url = "https://10.77.0.11/"; tls_ca = "{ca}"; }};'
+    write(path, re.sub(r"^checks *: *\{", rf"\g<0> {check}", read(path), count=1, flags=re.M))
+    done = run_on(lab, c1, "config", "apply", "--yes", "--no-failures")
+    claim(f"The other controllers need the new file {ca}" in done.stdout, f"{done}")
+
+
 @scenario(controllers=3, nodes=3, seconds=12)
 def a_node_is_added_for_all_controllers(lab: Lab) -> None:
     """No controller has its host key. The others then have outdated files, and are not advised to apply them."""

@@ -321,8 +321,15 @@ static bool is_outdated(const struct sides *sides)
             strcmp(expansion, digest_of_expansion(sides->digest)) != 0);
 }
 
+/* Other commands may run on nodes. */
+static bool is_needed_everywhere(const char *setting)
+{
+    return strstr(setting, "secret") != NULL || text_starts_with(setting, "tls_") ||
+           strcmp(setting, "before_move") == 0 || strcmp(setting, "after_move") == 0;
+}
+
 /* A controller reads a secret only if its own file names it, and secrets are never in the log. */
-static void remind_of_secrets(const struct ctl *ctl, const struct sides *sides)
+static void remind_of_files(const struct ctl *ctl, const struct sides *sides)
 {
     struct errbuf e;
     json_auto_t *cluster = ctl_ask(ctl, "/api/v1/cluster", ELECTION_MS, &e);
@@ -333,13 +340,15 @@ static void remind_of_secrets(const struct ctl *ctl, const struct sides *sides)
     ProtobufCBinaryData old = policy_pack(sides->policy);
     const char *path;
     const json_t *setting;
-    json_object_foreach(named, path,
-                        setting) if (strstr(json_string_value(setting), "secret") != NULL &&
-                                     memmem(fresh->data, fresh->len, path, strlen(path)) != NULL &&
-                                     memmem(old.data, old.len, path, strlen(path)) == NULL)
-        out_line("The other controllers need the new secret %s: put it there, and run "
-                 "'ephorctl config pull' there.",
-                 path);
+    json_object_foreach(named, path, setting)
+    {
+        if (is_needed_everywhere(json_string_value(setting)) &&
+            memmem(fresh->data, fresh->len, path, strlen(path)) != NULL &&
+            memmem(old.data, old.len, path, strlen(path)) == NULL)
+            out_line("The other controllers need the new file %s: put it there, and run "
+                     "'ephorctl config pull' there.",
+                     path);
+    }
     free(old.data);
 }
 
@@ -396,7 +405,7 @@ static int apply(const struct ctl *ctl, const struct sides *sides)
     json_decref(checks);
     json_decref(consequences);
     if (code == CTL_OK && differs && !ctl->is_json)
-        remind_of_secrets(ctl, sides);
+        remind_of_files(ctl, sides);
     json_decref(answer);
     return code;
 }
