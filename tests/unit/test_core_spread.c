@@ -84,6 +84,20 @@ static void open_settled(void)
     bench_wait(&b, 700000);
 }
 
+/* The rows: their nodes answer, or are lost. */
+TEST(test_members_without_a_result_are_no_outage, .rows = 2)
+{
+    draft.vips = 0;
+    bench_open(&b, &draft);
+    for (int32_t i = 0; i < 3; i++) {
+        bench_reach(&b, draft.node_names[i], i == 0 || _i == 0);
+        bench_say(&b, 1, (uint32_t)i, STATE_OK);
+    }
+    bench_say(&b, 1, 1, STATE_UNKNOWN);
+    bench_say(&b, 1, 2, STATE_UNKNOWN);
+    ck_assert_int_eq(web()->verdict, _i == 0 ? STATE_UNKNOWN : STATE_CRITICAL);
+}
+
 TEST(test_rule_24_addresses_are_spread)
 {
     open_settled();

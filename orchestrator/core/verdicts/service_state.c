@@ -81,17 +81,19 @@ int64_t service_state_stalled_ms(const struct core *core, const struct service *
                : NEVER_MS;
 }
 
-/* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment.
- */
+/* Unknown is not down. A controller that returns with old timeouts disputes a holder for a moment,
+ * and one that stops takes the results of its checks with it. */
 static bool may_be_up(const struct core *core, const struct service *s)
 {
     uint32_t count = dependency_count_working(core, s);
     if (core->rules < RULES_HEALTH)
         return false;
-    for (int32_t i = s->member_first; i < s->member_first + s->member_count && s->vips != NONE;
-         i++) {
+    for (int32_t i = s->member_first; i < s->member_first + s->member_count; i++) {
         const struct member *m = core_member(core, i);
-        count += m->verdict == STATE_UNKNOWN && !m->was_down && core_is_active(core, i);
+        bool may_serve = s->vips != NONE ? core_is_active(core, i)
+                                         : core->rules >= RULES_PLANNER &&
+                                               !node_is_unreachable(core_node(core, m->node));
+        count += m->verdict == STATE_UNKNOWN && !m->was_down && may_serve;
     }
     return count >= dependency_count_needed(core, s);
 }
