@@ -41,7 +41,7 @@ static bool is_allowed(const struct core *core, const struct replication *r, int
         return false;
     if (node->roll == NODE_ROLL_COMMAND || shutdown_has_begun(node))
         return false;
-    /* Nobody has stopped this server for the maintenance, and commits wait for a standby. */
+    /* Its server still runs despite the maintenance, and commits wait for a standby. */
     bool is_needed = core->rules >= RULES_PLANNER && m->verdict <= STATE_WARNING &&
                      replica->rejoin_tries > 0 && replication_takes_no_writes(core, m->service);
     bool is_left_alone = node->in_maintenance && node->roll != NODE_ROLL_WAITS && !is_needed;
