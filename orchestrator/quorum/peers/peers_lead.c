@@ -161,7 +161,7 @@ static void send_lead(struct quorum *q, bool is_forced)
     lead.fresh_until_ms = lead.extend_until_ms = since_ms > 0 ? since_ms + fresh_for_ms(q) : 0;
     if (lead.leading)
         fast_timing_fill_lead(q, since_ms, &lead);
-    /* Alone, nobody else can have led meanwhile: nothing waits for a confirmation. */
+    /* No other controller can have led meanwhile, so nothing waits for a confirmation. */
     lead.confirmed_ms = since_ms > 0 && cluster_is_alone(q) ? INT64_MAX : since_ms;
     lead.is_distant = lead.leading && is_distant(q);
     fill_pair(q, &lead);
